@@ -10,6 +10,7 @@
 
 #define PATIENCE_US UINT64_C(30000000)
 #define RETRY_US    UINT64_C(1000000) /* each crash doubles it */
+#define RANK_DOUBT  (1U << 25)	      /* above each rank of a node */
 
 void
 service_name_key(char key[SERVICE_KEY_LEN], const char *service, uint16_t node)
@@ -95,6 +96,7 @@ void
 service_encode_report(struct wbuf *w, const struct service_report *p)
 {
 	static const uint8_t zeros[SERVICE_REPORT_LEN];
+	char detail[SERVICE_TEXT];
 
 	wbuf_init(w, SERVICE_VALUE_MAX);
 	wbuf_u64(w, p->incarnation);
@@ -126,6 +128,10 @@ service_encode_report(struct wbuf *w, const struct service_report *p)
 	wbuf_u64(w, p->move.serial);
 	wbuf_u8(w, p->move.percent);
 	wbuf_u8(w, (uint8_t)p->reason);
+	wbuf_u8(w, p->guest);
+	(void)strlcpy(detail, p->detail,
+	    MIN(sizeof(detail), sizeof(zeros) - w->len - 1));
+	wbuf_str(w, detail);
 	wbuf_bytes(w, zeros, sizeof(zeros) - MIN(w->len, sizeof(zeros)));
 }
 
@@ -167,6 +173,8 @@ service_decode_report(const void *data, size_t len, struct service_report *p)
 		p->move.serial = rbuf_u64(&r);
 		p->move.percent = rbuf_u8(&r);
 		p->reason = rbuf_u8(&r);
+		p->guest = rbuf_u8(&r);
+		rbuf_str(&r, p->detail, sizeof(p->detail));
 	}
 	/* Versions before 0.6.0 send only the text. */
 	if (p->reason == REASON_OTHER)
@@ -257,14 +265,24 @@ service_rank_node(const struct conf *c, const struct conf_service *s,
 	return 1U + (unsigned)(hash[0] << 16 | hash[1] << 8 | hash[2]);
 }
 
-/* The node id orders nodes of equal rank. */
+/* service_keys.9.  The node id orders nodes of equal rank. */
 static unsigned
 get_rank(const struct conf *c, const struct conf_service *s,
-    const struct service_wish *wish, const struct service_member *m)
+    const struct service_wish *wish, const struct service_place *p,
+    const struct service_member *m)
 {
+	unsigned rank;
+
 	if (m == NULL)
 		return UINT32_MAX;
-	return service_rank_node(c, s, wish, m->node);
+	rank = service_rank_node(c, s, wish, m->node);
+	if (p->unaware != NULL ||
+	    (wish->verb == WISH_MOVE && wish->node == m->node))
+		return rank;
+	if ((m->report.guest & GUEST_LACKS_MEMORY) != 0)
+		rank += RANK_DOUBT;
+	return (m->report.guest & GUEST_HAS_DOUBT) != 0 ? rank + RANK_DOUBT :
+							  rank;
 }
 
 void
@@ -277,6 +295,10 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 
 	memset(p, 0, sizeof(*p));
 	p->open = wish->verb != WISH_STOP;
+	for (const struct service_member *m = members; m < members + n; m++)
+		if (service_has_report(m) && m->report.guest == 0 &&
+		    conf_service_rank(c, s, m->node) != 0)
+			p->unaware = m;
 	for (const struct service_member *m = members; m < members + n; m++) {
 		const struct service_report *r = &m->report;
 
@@ -293,20 +315,22 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 			p->old = m;
 		if (service_is_receiving(r))
 			p->receiver = m;
-		rank = get_rank(c, s, wish, m);
+		rank = get_rank(c, s, wish, p, m);
 		/* A node also stops a unit that has run without the lock. */
 		if (r->state == SERVICE_STUCK)
 			p->stuck = m;
 		else if (r->state >= SERVICE_STARTING &&
 		    (p->holder == NULL || r->state != SERVICE_STOPPING))
 			p->holder = m;
-		if (service_is_spare(m) && rank < get_rank(c, s, wish, p->best))
+		if (service_is_spare(m) &&
+		    rank < get_rank(c, s, wish, p, p->best))
 			p->best = m;
 		if (r->mounting && !r->failed &&
-		    rank < get_rank(c, s, wish, p->mounting))
+		    rank < get_rank(c, s, wish, p, p->mounting))
 			p->mounting = m;
 	}
-	if (get_rank(c, s, wish, p->mounting) >= get_rank(c, s, wish, p->best))
+	if (get_rank(c, s, wish, p, p->mounting) >=
+	    get_rank(c, s, wish, p, p->best))
 		p->mounting = NULL;
 	p->open &= p->holder == NULL && p->stuck == NULL;
 	p->open &= p->receiver == NULL;

@@ -22,6 +22,9 @@
  * service_keys.7  Both values have a fixed size, so a full store accepts each
  *     change.  Version 0.3.0 writes them without their tails.
  * service_keys.8  No spare locks while a member has the copy of a guest.
+ * service_keys.9  A spare with a doubt about a guest ranks after the others, and
+ *     one without the memory last, unless a cold move names it.  Version 0.5.0
+ *     would choose another node, so such a member suspends this rule.
  *
  * clusterd-protocol(7), section 8.8.
  */
@@ -114,6 +117,19 @@ enum stop_outcome {
 	STOP_FAILED		/* the work of a unit may go on */
 };
 
+/* A node's findings about a guest.  These bits are sent. */
+enum guest_finding {
+	GUEST_KEEPS_RECORD = 1 << 0,	/* each node from 0.6.0 on */
+	GUEST_IS_FLAWED = 1 << 1,	/* its obstacle applies to all nodes */
+	GUEST_IS_OUTDATED = 1 << 2,	/* ... and is guest_disks.1 */
+	/* The detail explains the last of these. */
+	GUEST_HAS_DOUBT = 1 << 3,	/* also with the next two */
+	GUEST_LACKS_MEDIUM = 1 << 4,
+	GUEST_LACKS_MEMORY = 1 << 5,
+	GUEST_IS_UNRECORDED = 1 << 6,
+	GUEST_IS_DOWN = 1 << 7
+};
+
 struct service_report {
 	uint64_t	 incarnation;
 	uint64_t	 revision;	/* conf_service_revision() */
@@ -145,6 +161,8 @@ struct service_report {
 	bool		 unchecked;	/* running, but no check has passed */
 	struct service_move move;
 	enum reason	 reason;	/* of the obstacle */
+	uint8_t		 guest;		/* enum guest_finding */
+	char		 detail[SERVICE_TEXT];	/* cut to the room that is left */
 };
 
 struct service_member {
@@ -163,6 +181,7 @@ struct service_place {
 	/* Preferred to best, and perhaps ready in a moment. */
 	const struct service_member *mounting;
 	const struct service_member *old;	/* runs version 0.3.0 */
+	const struct service_member *unaware;	/* of enum guest_finding */
 	bool		 open;			/* a spare may lock */
 	uint32_t	 round;			/* the highest */
 };

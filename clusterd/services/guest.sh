@@ -19,13 +19,15 @@ LC_ALL=C
 export PATH LC_ALL
 umask 077
 
-ABORTED=10 COPYING=11 UNMOUNTED=12
-SERVICES=/run/clusterd/services
-USAGE='usage: only clusterd runs this program; see clusterd-guest(8)'
+# These are enum guest_status.
+ABORTED=10 COPYING=11 UNMOUNTED=12 NO_MEDIUM=13 FLAWED=14 OUTDATED=15 DOWN=16 IO_ERROR=17
+SERVICES=/run/clusterd/services QEMU_LOGS=/var/log/libvirt/qemu
+USAGE='usage: clusterd-guest check NAME XML'
 NEWLINE='
 '
 
 fail() {
+	[ "${verb:-}" != start ] || printf %s "$1" >"$state/error"
 	printf '%s\n' "$1" >&2
 	exit "${2:-1}"
 }
@@ -47,6 +49,18 @@ ask() {
 quote_error() {
 	printf '%s\n' "$answer" | tr -s '\r\n' '  ' |
 	    sed '/error: /!s/.*/virsh has not answered/; s/.*error: //; s/ $//'
+}
+
+# Call it directly after a failure of ask.
+fail_libvirt() {
+	[ $? != 137 ] || fail "libvirt has not answered in $_seconds seconds"
+	fail "libvirt does not answer: start its daemon ($(quote_error))"
+}
+
+# Sets owner to the user and group of qemu, from the answer to "capabilities".
+find_owner() {
+	owner=$(printf '%s\n' "$answer" |
+	    sed -n '/<baselabel.*>+[0-9]*:+[0-9]*</{s/[^>]*>//; s/<.*//p; q}')
 }
 
 # Sets pid and uuid, also without libvirt's daemon.  virsh gets the UUID, because
@@ -97,29 +111,52 @@ has_volumes() {
 	done
 }
 
-# read_facts XML OWNER MOUNT...: sets facts; see facts_guest.c.
+# read_facts MODE XML MOUNT...: sets facts; see facts_guest.c.
 read_facts() {
-	facts=$(clustershell cluster facts --guest "$name" "$@" 2>&1) ||
-	    fail "$(printf '%s\n' "$facts" | sed -n 's/.*clustershell: //p')"
+	_mode=$1 _file=$2
+	shift 2
+	facts=$(clustershell cluster facts "--$_mode" "$name" "$_file" "${owner:-none}" "$@" 2>&1) ||
+	    refuse $FLAWED "$(printf '%s\n' "$facts" | sed -n 's/.*clustershell: //p')"
+}
+
+# refuse STATUS MESSAGE: only the periodic test has these statuses.
+refuse() {
+	[ "$verb" = test ] || fail "$2"
+	fail "$2" "$1"
+}
+
+# dump_guest FILE: writes the XML of the running guest.
+dump_guest() {
+	ask dumpxml "$uuid" && printf '%s\n' "$answer" >"$1.$$" && mv "$1.$$" "$1"
 }
 
 print_fact() {
 	printf '%s\n' "$facts" | sed -n "/^\$/q; s/^$1=//p"
 }
 
+print_xml() {
+	printf '%s\n' "${facts#*"$NEWLINE$NEWLINE"}"
+}
+
+# return_files XML MOUNT...: when either qemu of a migration ends, libvirt gives root
+# each disk that has been added since the boot (facts_guest.3).
+return_files() (
+	shift
+	read_facts guest "$state/live" "$@"
+	print_fact file | xargs -r -d '\n' chown -h --from=0 -- "$(print_fact owner)"
+)
+
 # --- the unit ----------------------------------------------------------------
 
 # create_guest XML MOUNT...: libvirt may first examine a new qemu, or wait for the
 # volume, so only start_timeout limits these calls.
 create_guest() {
-	ask_at qemu:///system 0 capabilities ||
-	    fail "libvirt does not answer: start its daemon ($(quote_error))"
-	owner=$(printf '%s\n' "$answer" |
-	    sed -n '/<baselabel.*>+[0-9]*:+[0-9]*</{s/[^>]*>//; s/<.*//p; q}')
+	ask_at qemu:///system 0 capabilities || fail_libvirt
+	find_owner
 	check_node "$@"
 	! find_qemu || fail "a qemu of $name exists already, and its memory may be out of date"
 	print_fact file | xargs -r -d '\n' chown -h -- "$(print_fact owner)" || exit 1
-	printf '%s\n' "${facts#*"$NEWLINE$NEWLINE"}" >"$state/xml" || exit 1
+	print_xml >"$state/xml" && print_first_record >"$state/disks" || exit 1
 	ask_at qemu:///system 0 create --paused "$state/xml" ||
 	    fail "libvirt cannot start $name: $(quote_error)"
 }
@@ -130,13 +167,17 @@ await_state() {
 		! ask domstate "$uuid" || return 0
 		sleep 0.2
 	done
-	fail "the qemu of $name has exited; see /var/log/libvirt/qemu/$name.log"
+	fail "the qemu of $name has exited; see $QEMU_LOGS/$name.log"
 }
 
 start_guest() {
 	rm -rf "$state" && mkdir -p "$state" || exit 1
 	has_move arrived, || with_entry create_guest # guest.2
 	await_state
+	if has_move arrived, && (dump_guest "$state/live"); then
+		cp "$state/live" "$state/arrived"
+		with_entry return_files
+	fi
 	if ! is_in_slice; then # guest.1
 		ask destroy "$uuid"
 		fail "libvirt has started $name outside its slice; see: systemctl status systemd-machined"
@@ -157,6 +198,7 @@ stop_guest() {
 	while find_qemu && [ "$pid" = "${MAINPID:-}" ] && ! has_move copied, &&
 	    (with_entry has_volumes); do
 		_migrates=''
+		(with_entry record_change)
 		mkdir -p "$state/$(sed -n 's/.* move=[a-z]*,[0-9]*,\([0-9]*\),.*/\1/p' \
 		    "$SERVICES/$name.held")" # guest.3: it may not have begun yet
 		for job in "$state"/*/; do
@@ -167,7 +209,7 @@ stop_guest() {
 			[ "$answer" != paused ] || ask resume "$uuid"
 			ask shutdown "$uuid"
 		fi
-		timeout 3 tail -s 0.1 --pid="$pid" -f /dev/null
+		timeout 2 tail -s 0.1 --pid="$pid" -f /dev/null
 	done
 	return 0
 }
@@ -182,7 +224,7 @@ main() {
 	--help) echo "$USAGE" && exit ;;
 	esac
 	[ $# -ge 2 ] || usage
-	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner=''
+	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner='' role=''
 	shift 2
 	case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
 	case $verb,$# in
@@ -194,6 +236,12 @@ main() {
 	esac
 	case $verb,$# in
 	ready,[1-9]*) check_node "$@" ;;
+	check,1) check_file "$1" ;;
+	test,1 | test,2) usage ;;
+	test,[1-9]*) test_node "$@" ;;
+	watch,1) volumes=$1 && with_entry watch_guest ;;
+	resume,0) with_entry resume_guest ;;
+	flush,0) with_entry await_record ;;
 	start,0) start_guest ;;
 	stop,0) stop_guest ;;
 	send,3) send_guest "$@" ;;

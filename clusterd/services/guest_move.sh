@@ -3,16 +3,42 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # The source's part of a migration; see guest.3 and guest.4.
+#
+# guest_move.1  Without virsh's success, only libvirt's log proves a migration.  Since
+#     our call it must show one beginning, and the end of qemu as "migrated".
+#     libvirt writes that after the target's success, within the job that has
+#     paused the guest.  That job admits no resume.
+
+SWITCH_SECONDS=10
 
 # check_live XML MOUNT...: a disk may have been attached since the boot.
 check_live() {
 	ask domstate "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
 	[ "$answer" = running ] ||
-	    fail "the guest is $answer: type virsh resume $uuid on its node, or use --cold"
-	ask dumpxml "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
-	printf '%s\n' "$answer" >"$job/xml"
+	    fail "the guest is $answer: type virsh resume $uuid on its node, or boot it elsewhere with: service $name move $target --cold"
+	check_monitor
+	record_change "$1" || fail "$(cat "$state/unwritten"); see: health"
+	cp "$state/live" "$job/xml"
 	shift
-	read_facts "$job/xml" none "$@"
+	read_facts guest "$job/xml" "$@"
+	_exposed=$(print_fact exposed | head -n 1)
+	[ -z "$_exposed" ] || ! grep -q "model='dac' relabel='yes'" "$job/xml" ||
+	    fail "another user can replace $_exposed, which libvirt would give to qemu: detach it, or let only root write there"
+}
+
+# Our abort would end that job.
+check_job() {
+	ask domjobinfo "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
+	printf '%s\n' "$answer" | grep -q '^Job type: *None' ||
+	    fail "a backup or another job of libvirt is running: repeat the command after it; see: virsh domjobinfo $name"
+}
+
+# check_link ERROR
+check_link() {
+	case $1 in
+	*"No route to host"* | *"Network is unreachable"* | *"Connection timed out"*)
+		fail "the copy needs the first link, which does not reach $address: repair that link, or open its firewall; a bond prevents this" ;;
+	esac
 }
 
 # reach_target NODE HOST: sets uri, and answer to the figures of that node's memory.
@@ -23,15 +49,15 @@ reach_target() {
 		! ask_at "$uri" 15 nodememstats || return 0
 		_why=${_why:-$(quote_error)}
 	done
+	check_link "$_why"
 	fail "root cannot reach libvirt on $1 by ssh, with a key that has no passphrase: $_why"
 }
 
-# Huge pages are not among the free memory, and qemu fails at once without them.
+# The rule is that of runner_guest.c, with the memory of the running guest.
 check_memory() {
 	_free=$(printf '%s\n' "$answer" |
 	    awk -F : '/^(free|buffers|cached)/ { n += $2 } END { printf "%d", n / 1024 }')
-	_needed=$(awk -F '[<>]' '$2 ~ /^currentMemory/ { n = $3 } $2 ~ /^hugepages/ { n = 0 }
-	    END { printf "%d", n / 1024 }' "$job/xml")
+	_needed=$(print_fact memory)
 	[ "$_free" -ge "$_needed" ] ||
 	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
 }
@@ -51,6 +77,7 @@ copy_guest() {
 	flock 8 && [ ! -e "$job/log" ] && [ ! -e "$job/aborted" ] &&
 	    has_move "sending,[0-9]*,$1," || exit 0 # guest.3
 	exec >"$job/log" 2>&1
+	target=$2
 	case $3 in
 	*:*) address=[$3] ;;
 	*) address=$3 ;;
@@ -59,17 +86,30 @@ copy_guest() {
 	with_entry check_live
 	reach_target "$2" "$address"
 	check_memory "$2"
+	check_job
+	stat -c '%i %s' "$QEMU_LOGS/$name.log" >"$job/offset" 2>/dev/null
 	[ ! -e "$job/aborted" ] || fail "the migration was aborted"
 	# libvirt does not know that the volumes are shared, so it needs --unsafe.
 	if ! virsh -q -c qemu:///system migrate --live --p2p --suspend --auto-converge \
 	    --abort-on-error --unsafe --verbose --migrateuri "tcp://$address" \
 	    "$uuid" "$uri" >"$job/virsh" 2>&1; then
 		answer=$(cat "$job/virsh")
-		fail "libvirt: $(find_cause)"
+		_why=$(find_cause)
+		check_link "$_why"
+		fail "libvirt: $_why"
 	fi
 	! find_qemu || { ask domstate "$uuid" && [ "$answer" = paused ]; } || ! find_qemu ||
 	    fail "the guest may have run on the source after the copy"
 	: >"$job/copied"
+}
+
+# libvirt saves the guest's state in that file, so this look cannot hang.
+check_switch() {
+	grep -qs "^<domstatus state='paused' reason='migrat" "/run/libvirt/qemu/$name.xml" || return 0
+	IFS=. read -r _now _ </proc/uptime
+	[ -s "$job/paused" ] || echo "$_now" >"$job/paused"
+	[ $((_now - $(cat "$job/paused"))) -lt $SWITCH_SECONDS ] ||
+	    fail "the switch to the target has kept the guest paused for $SWITCH_SECONDS seconds; see: health"
 }
 
 # send_guest SERIAL NODE ADDRESS
@@ -87,6 +127,7 @@ send_guest() {
 		done
 	fi
 	if ! flock -w 1 "$job" true; then
+		check_switch
 		_percent=$(sed -n 's/.*: \[ *\([0-9][0-9]*\)[.0-9]* %.*/\1/p' "$job/virsh" 2>/dev/null)
 		echo "${_percent:-0}"
 		exit $COPYING
@@ -95,15 +136,29 @@ send_guest() {
 	    fail "$(tail -n 1 "$job/log" | grep . || echo "the migration's process was killed")"
 }
 
-# libvirt's job outlives virsh, and may leave the guest paused.
+# guest_move.1
+has_migrated() {
+	read -r _inode _size <"$job/offset" &&
+	    [ "$(stat -c %i "$QEMU_LOGS/$name.log")" = "$_inode" ] &&
+	    [ "$(tail -c +$((_size + 1)) "$QEMU_LOGS/$name.log" | sed -En \
+	    's/^[-0-9]+ [-+0-9:.]+: (initiating migration|starting up|shutting down)/\1/p')" = \
+	    "initiating migration${NEWLINE}shutting down, reason=migrated" ]
+} 2>/dev/null
+
+# libvirt's job outlives virsh.  It may complete, or leave the guest paused.
 recover_source() {
-	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] && find_qemu || return 0
+	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] || return 0
+	if ! find_qemu; then
+		! has_migrated || : >"$job/copied"
+		return 0
+	fi
 	ask domjobabort "$uuid"
 	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
 	    ask domstate --reason "$uuid" || return
 	case $answer in
 	"paused (user)" | "paused (I/O error)") ;;
-	paused*) ask resume "$uuid" || return ;;
+	paused*) ask resume "$uuid" || { with_entry return_files; return 1; } ;;
+	"shut off"*) return 1 ;;
 	esac
 	announce_guest
 }

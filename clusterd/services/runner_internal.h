@@ -64,7 +64,7 @@
 enum task_kind {
 	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
 	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT, TASK_SCAN,
-	TASK_DISK,
+	TASK_DISK, TASK_WATCH, TASK_RESUME,
 	TASK_TARGET	/* in place of the start, under a pause */
 };
 
@@ -75,6 +75,7 @@ struct task_result {
 	char		 output[SERVICE_BRIEF];	/* a program's last line */
 	enum stop_outcome outcome;
 	enum guest_status status;
+	uint64_t	 mib;		/* of a guest's memory */
 	uint64_t	 unchanged;	/* a bit for each service */
 	struct units_probe probe;
 };
@@ -103,12 +104,33 @@ struct readiness {
 	char		 obstacle[SERVICE_TEXT];
 };
 
+/* The holder's looks at its guest; see runner_watch.c. */
+struct guest_watch {
+	struct task	 task;
+	const char	*volumes;	/* the argument of guest_watch() */
+	uint64_t	 stamp;		/* of GUEST_STATUS */
+	uint64_t	 next_at, resume_at;
+	uint64_t	 written_at;	/* the record was last in order */
+	bool		 has_io_error;
+	char		 trouble[SERVICE_TEXT];		/* "": it runs */
+	char		 unwritten[SERVICE_TEXT];	/* the cause, or "" */
+};
+
 /* The runs of guest_examine(); see runner_guest.c. */
 struct guest_state {
 	struct task	 task;
 	uint64_t	 next_at;
 	bool		 judged;	/* since its volumes were mounted */
 	bool		 recorded;	/* guest_write_entry() */
+	bool		 lacks_memory;
+	struct guest_watch watch;
+	enum guest_role	 role;
+	uint64_t	 stamp;		/* of the test's other inputs */
+
+	/* The last result. */
+	enum guest_status status;
+	uint64_t	 mib;
+	char		 doubt[SERVICE_TEXT];
 	char		 obstacle[SERVICE_TEXT];
 };
 
@@ -250,7 +272,7 @@ struct runner {
 	struct task	 guard_task;
 	uint64_t	 guard_at;
 	struct task	 scan;
-	uint64_t	 scan_at, examine_at, tickets;
+	uint64_t	 scan_at, examine_at, watch_at, tickets;
 	bool		 scans;		/* its result is awaited */
 	bool		 guards_loaded;
 	struct loop_timer *timer;
@@ -379,6 +401,9 @@ void	 task_start(struct task *, enum task_kind, const struct conf_service *);
 void	 task_cancel(struct task *);
 /* True once, when a task has ended that was not cancelled. */
 bool	 task_take(struct task *);
+
+/* runner_watch.c */
+void	 watch_advance(struct service *, bool has_volumes);
 
 /* runner_work.c */
 void	 task_work(enum task_kind, const struct conf_service *,

@@ -19,8 +19,9 @@
  *     So no third node starts the guest, and a lost node needs its fence.
  * runner_move.2  A node has the permit only with EX.  Otherwise an operator's
  *     start on the source could change the disk after the copy.
- * runner_move.3  The source reports SENT only if virsh has succeeded, and a
- *     release has then emptied the slice.  After that success it never aborts.
+ * runner_move.3  The source reports SENT only if the copy is complete, by virsh's
+ *     success or by guest_move.1, and a release has then emptied the slice.  An
+ *     abort is only a request: a copy that completes wins.
  * runner_move.4  The copy stays paused until that report, and until EX.  The
  *     target has had its lock without a gap since its slice was empty.
  * runner_move.5  A later command aborts the migration, and takes effect on both
@@ -184,6 +185,14 @@ find_abort(const struct service *s, const struct service_report *target)
 		return target->obstacle;
 	if (m->phase == MOVE_SENDING && get_phase(s, target) != MOVE_RECEIVING)
 		return "the target has ended its copy; see the log there";
+	if (m->phase == MOVE_QUEUED &&
+	    (target->guest & GUEST_LACKS_MEDIUM) != 0)
+		return target->detail;
+	/* Both would keep the guest paused at the switch. */
+	if (m->phase != MOVE_QUEUED && s->disk.silent)
+		return "the source's disk does not answer; see: health";
+	if (m->phase != MOVE_QUEUED && runner.ticks && lock_is_frozen(s->entry))
+		return "a volume is frozen; repeat the command after its thaw";
 	if (runner.ticks && lock_awaits_fence())
 		return "a lost node is not fenced yet; see: fence";
 	return runner_is_due(m->deadline) ? explain_timeout(s, target) : NULL;

@@ -40,7 +40,7 @@ run_task(const void *arg, int fd)
 {
 	const struct task_args *a = arg;
 	const bool tests = a->kind == TASK_READY || a->kind == TASK_EXAMINE ||
-	    a->kind == TASK_DISK;
+	    a->kind == TASK_DISK || a->kind == TASK_WATCH;
 	struct task_result r = { .final = true, .ok = true };
 
 	(void)child_forked("service task", fd, tests ? -1 : runner.files);

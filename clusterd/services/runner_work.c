@@ -57,6 +57,8 @@ static void
 complete_probe(const struct conf_service *s, struct units_probe *p)
 {
 	programs_examine(s, p->obstacle, p->distrust);
+	if (p->state == UNITS_FAILED && conf_service_is_guest(s))
+		(void)guest_read_file(GUEST_FAILURE, s, p->cause);
 	p->exposed = (p->loaded & p->unguarded) != 0 ||
 	    (p->loaded != 0 && !service_has_record(s));
 }
@@ -76,10 +78,10 @@ find_paused(void)
 	return paused;
 }
 
-static const struct service_move *
-get_move(const struct conf_service *entry)
+static const struct service *
+get_service(const struct conf_service *entry)
 {
-	return &runner.services[entry - runner.args.conf->services].report.move;
+	return &runner.services[entry - runner.args.conf->services];
 }
 
 void
@@ -118,14 +120,24 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 		r->unchanged = load_scan_units();
 		break;
 	case TASK_EXAMINE:
-		r->status = guest_examine(runner.args.conf, entry, r->text);
+		r->status = guest_examine(runner.args.conf, entry,
+		    get_service(entry)->guest.role, GUEST_SCRIPT_US, r->text,
+		    &r->mib);
+		break;
+	case TASK_WATCH:
+		r->status = guest_watch(entry,
+		    get_service(entry)->guest.watch.volumes, r->text);
+		break;
+	case TASK_RESUME:
+		r->status = guest_resume(entry, r->text);
 		break;
 	case TASK_SEND:
-		r->status = guest_send(runner.args.conf, entry, get_move(entry),
-		    r->text);
+		r->status = guest_send(runner.args.conf, entry,
+		    &get_service(entry)->report.move, r->text);
 		break;
 	case TASK_ABORT:
-		r->status = guest_abort(entry, get_move(entry), r->text);
+		r->status = guest_abort(entry, &get_service(entry)->report.move,
+		    r->text);
 		break;
 	}
 	if (kind == TASK_PROBE || kind == TASK_START || kind == TASK_TARGET)

@@ -3,10 +3,13 @@
 
 /* Runs clusterd-guest(8); see service_guest.h. */
 
+#include <sys/stat.h>
+
 #include <limits.h>
 #include <stdio.h>
 
 #include "base/file.h"
+#include "base/small_file.h"
 #include "config/conf_links.h"
 #include "process/proc.h"
 #include "process/run_wait.h"
@@ -14,20 +17,20 @@
 #include "service_guest.h"
 #include "service_unit.h"
 
-#define SCRIPT	  "clusterd-guest"
-#define SCRIPT_US UINT64_C(60000000)
+#define SCRIPT "clusterd-guest"
 
 enum {
-	WORDS_MAX = CONF_FS_MAX + 4,
+	WORDS_MAX = CONF_FS_MAX + 5,
 	SERIAL_LEN = 24
 };
 
 static enum guest_status
-run_script(const char *const *words, char text[SERVICE_TEXT])
+run_timed(const char *const *words, uint64_t timeout_us,
+    char text[SERVICE_TEXT])
 {
 	char path[PATH_MAX];
 	const char *argv[WORDS_MAX + 1] = { path };
-	const struct run_what what = { .argv = argv, .timeout_us = SCRIPT_US };
+	const struct run_what what = { .argv = argv, .timeout_us = timeout_us };
 	struct run_result r;
 
 	if (!proc_beside(SCRIPT, path)) {
@@ -37,12 +40,18 @@ run_script(const char *const *words, char text[SERVICE_TEXT])
 	for (size_t i = 0; words[i] != NULL; i++)
 		argv[i + 1] = words[i];
 	(void)run_and_wait(&what, &r, NULL);
-	if (r.timeout || r.signaled || r.last[0] == '\0')
+	if (r.timeout || r.signaled || (r.last[0] == '\0' && r.code != 0))
 		SAY(text, SCRIPT " %s has not answered; check libvirt",
 		    words[0]);
 	else
 		(void)strlcpy(text, r.last, SERVICE_TEXT);
 	return r.timeout || r.signaled ? GUEST_UNKNOWN : r.code;
+}
+
+static enum guest_status
+run_script(const char *const *words, char text[SERVICE_TEXT])
+{
+	return run_timed(words, GUEST_SCRIPT_US, text);
 }
 
 /* The path of the XML, and the mount points. */
@@ -59,12 +68,80 @@ list_paths(const struct conf *c, const struct conf_service *s,
 
 enum guest_status
 guest_examine(const struct conf *c, const struct conf_service *s,
+    enum guest_role role, uint64_t timeout_us, char text[SERVICE_TEXT],
+    uint64_t *mib)
+{
+	static const char *const roles[] = { "stopped", "spare", "holder" };
+	const char *words[WORDS_MAX] = { "test", s->name, roles[role] };
+	enum guest_status status;
+	char *doubt;
+
+	list_paths(c, s, words + 3);
+	/* A downgrade installs the script of 0.5.0 before the guests leave. */
+	if ((status = run_timed(words, timeout_us, text)) == GUEST_USAGE) {
+		words[0] = "ready";
+		list_paths(c, s, words + 2);
+		status = run_timed(words, timeout_us, text);
+	}
+	if (status != GUEST_OK && status != GUEST_NO_MEDIUM)
+		return status;
+	*mib = strtoull(text, &doubt, 10);
+	doubt += *doubt == ' ';
+	memmove(text, doubt, strlen(doubt) + 1);
+	return status;
+}
+
+enum guest_status
+guest_watch(const struct conf_service *s, const char *volumes,
     char text[SERVICE_TEXT])
 {
-	const char *words[WORDS_MAX] = { "ready", s->name };
+	return run_script((const char *[]){ "watch", s->name, volumes, NULL },
+	    text);
+}
 
-	list_paths(c, s, words + 2);
-	return run_script(words, text);
+enum guest_status
+guest_resume(const struct conf_service *s, char text[SERVICE_TEXT])
+{
+	return run_script((const char *[]){ "resume", s->name, NULL }, text);
+}
+
+static void
+name_file(enum guest_file file, const struct conf_service *s,
+    char path[PATH_MAX])
+{
+	static const char *const ends[] = { ".xml", "/disks", "/unwritten",
+		"/error" };
+
+	(void)snprintf(path, PATH_MAX, "/run/%s/%s%s",
+	    file == GUEST_STATUS ? "libvirt/qemu" : "clusterd/guests", s->name,
+	    ends[file]);
+}
+
+uint64_t
+guest_stamp_file(enum guest_file file, const struct conf_service *s)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	name_file(file, s, path);
+	if (stat(path, &st) == -1)
+		return 0;
+	return (uint64_t)st.st_mtim.tv_sec * 1000000000 +
+	    (uint64_t)st.st_mtim.tv_nsec + st.st_ino +
+	    ((uint64_t)st.st_size << 40);
+}
+
+bool
+guest_read_file(enum guest_file file, const struct conf_service *s,
+    char text[SERVICE_TEXT])
+{
+	char path[PATH_MAX], line[SERVICE_TEXT];
+
+	name_file(file, s, path);
+	if (small_file_text(path, line, sizeof(line)) <= 0)
+		return false;
+	(void)strlcpy(text, line, strcspn(line, "\n") + 1);
+	return true;
 }
 
 bool

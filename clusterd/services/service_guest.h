@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Runs clusterd-guest(8), which talks to libvirt.  All functions may block. */
+/* Runs clusterd-guest(8), which talks to libvirt.  Those calls may block. */
 
 #ifndef SERVICE_GUEST_H
 #define SERVICE_GUEST_H
@@ -11,16 +11,44 @@
 /* The exit status of the script.  Any other value is an error. */
 enum guest_status {
 	GUEST_UNKNOWN = -1,	/* it has not ended in time */
-	GUEST_OK = 0,		/* of send and abort: virsh has succeeded */
+	GUEST_OK = 0,		/* of send and abort: the copy is complete */
 	GUEST_ERROR = 1,
 	GUEST_ABORTED = 10,	/* the guest runs here again, or is gone */
 	GUEST_COPYING = 11,	/* the text is the percentage */
-	GUEST_UNMOUNTED = 12
+	GUEST_UNMOUNTED = 12,
+	GUEST_NO_MEDIUM = 13,	/* the node is ready, but lacks a CD-ROM */
+	GUEST_FLAWED = 14,	/* the XML, or a file on the volumes */
+	GUEST_OUTDATED = 15,	/* the XML, by the record of disks */
+	GUEST_DOWN = 16,	/* qemu exists, but serves no client */
+	GUEST_IO_ERROR = 17,	/* ... because of a pause for that */
+	GUEST_USAGE = 64
 };
 
-/* Could this node run the guest?  text gets the script's last line. */
+/* It selects the files that a test examines; see guest_ready.sh. */
+enum guest_role { GUEST_STOPPED, GUEST_SPARE, GUEST_HOLDER };
+
+/* Files in /run, of libvirt and of the script. */
+enum guest_file { GUEST_STATUS, GUEST_DISKS, GUEST_UNWRITTEN, GUEST_FAILURE };
+
+#define GUEST_SCRIPT_US UINT64_C(60000000)
+
+/*
+ * Could this node run the guest?  text gets the obstacle.  On a ready node it
+ * gets the reason to rank last, or "", and mib the guest's memory.
+ */
 enum guest_status guest_examine(const struct conf *,
-	    const struct conf_service *, char text[SERVICE_TEXT]);
+	    const struct conf_service *, enum guest_role, uint64_t timeout_us,
+	    char text[SERVICE_TEXT], uint64_t *mib);
+/* See guest_watch.sh. */
+enum guest_status guest_watch(const struct conf_service *, const char *volumes,
+	    char text[SERVICE_TEXT]);
+enum guest_status guest_resume(const struct conf_service *,
+	    char text[SERVICE_TEXT]);
+/* A number that changes when the file is replaced. */
+uint64_t guest_stamp_file(enum guest_file, const struct conf_service *);
+/* Gets the first line; false, and text stays, if there is none. */
+bool	 guest_read_file(enum guest_file, const struct conf_service *,
+	    char text[SERVICE_TEXT]);
 /* Writes the file from which the unit learns the entry. */
 bool	 guest_write_entry(const struct conf *, const struct conf_service *);
 /* Both can be repeated.  A migration starts at most once for each serial. */

@@ -183,12 +183,15 @@ judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
 	const uint64_t began = clock_boot_us();
 	char why[SERVICE_TEXT];
 	enum guest_status status;
+	uint64_t mib;
 
 	if (spent_us >= GUESTS_US)
 		return;
-	status = guest_examine(c, s, why);
+	status =
+	    guest_examine(c, s, GUEST_STOPPED, GUESTS_US - spent_us, why, &mib);
 	spent_us += clock_boot_us() - began;
-	if (status != GUEST_OK && status != GUEST_UNMOUNTED)
+	if (status != GUEST_OK && status != GUEST_NO_MEDIUM &&
+	    status != GUEST_UNMOUNTED && status != GUEST_UNKNOWN)
 		SAY(obstacle, "%s", why);
 }
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# The guide leads from virt-install to a guest that migrates and fails over.
+# The guide leads from virt-install to a guest that migrates and fails over, and
+# through its backups, its restore and its snapshots.
 
 # shellcheck source=/dev/null
 . "${0%/*}/common.sh"
@@ -32,10 +33,27 @@ example
 is_writing gamma web 1
 soon gamma '! clustershell health | grep SERVICE_'
 
+blocks "Back up and restore a guest" clusterd-admin.7
+example
+example
+is_writing gamma web 1
+must gamma 'clustershell -c "service web stop; service web start"'
+is_writing gamma web 2
+# The backup has only the first boot.
+example
+is_writing gamma web 2
+blocks "Other work with guests" clusterd-admin.7
+take snapshot
+type_in snapshot
+is_writing gamma web 3
+sed -i 's/snapshot -c/snapshot -a/' "$D/snapshot"
+type_in snapshot
+is_writing gamma web 3
+
 step "alpha takes the guest, and loses power"
 must gamma 'clustershell service web move alpha'
-is_writing gamma web 1
+is_writing gamma web 3
 cut_power alpha
 soon gamma 'clustershell service web | grep -E "running +(beta|gamma)"'
-is_writing gamma web 2
-finish "a guest of virt-install migrates, and fails over"
+is_writing gamma web 4
+finish "a guest of virt-install migrates, is restored, and fails over"

@@ -11,62 +11,8 @@
 . "${0%/*}/common.sh"
 # shellcheck source=/dev/null
 . "${0%/*}/hypervisors.sh"
-
-XML=/srv/data/web/xml
-
-begin_case() {
-	step "$1"
-	must "$NODES" 'clustershell wait fs data 120'
-	must gamma 'clustershell service web start'
-	has_spares web
-	must gamma 'clustershell service web move alpha'
-	has_spares web
-	read_disk gamma web
-	booted=$boots
-	qemu=$(on alpha 'pgrep qemu-system')
-}
-
-# has_booted TIMES: since the case began.  One qemu remains.
-has_booted() {
-	is_writing gamma web $((booted + $1))
-	find_holder web
-	for node in $NODES; do
-		[ "$node" = "$holder" ] || grep -q off "$D/power/$node" ||
-		    soon "$node" '! pgrep qemu-system'
-	done
-}
-
-# The permit shows that the lock is exclusive again.
-has_stayed() {
-	soon alpha 'test -e /run/clusterd/services/web.permit'
-	has_booted 0
-	must alpha "kill -0 $qemu && virsh migrate-setspeed web 10000"
-	must alpha '! clustershell nodes | grep standby'
-}
-
-begin_copy() {
-	must alpha 'virsh migrate-setspeed web 1'
-	on gamma 'clustershell service web move beta' >"$D/moved" &
-	mover=$!
-	soon alpha 'virsh domjobinfo web | grep "^Memory processed.*MiB"'
-}
-
-hasten_copy() {
-	must alpha 'virsh migrate-setspeed web 10000'
-}
-
-# move_ends STATUS [PATTERN]
-move_ends() {
-	wait "$mover"
-	status=$?
-	cat "$D/moved"
-	[ $status = "$1" ] && grep -q "${2:-.}" "$D/moved" ||
-	    fail "the move has ended with $status: $(tail -n 1 "$D/moved")"
-}
-
-signal_libvirt() {
-	must "$1" "systemctl reset-failed libvirtd && systemctl kill --kill-who=main -s $2 libvirtd"
-}
+# shellcheck source=/dev/null
+. "${0%/*}/guest_cases.sh"
 
 # drop_input NODE MATCH
 drop_input() {
@@ -150,6 +96,16 @@ try_libvirt_dies() {
 	done
 }
 
+# In an orderly stop, libvirt drops virsh, but may complete the migration.
+try_libvirt_restarts() {
+	begin_copy
+	must alpha 'virsh migrate-setspeed web 8 && systemctl reset-failed libvirtd && systemctl restart libvirtd'
+	wait "$mover" || : # the guest may stay or move
+	cat "$D/moved"
+	has_booted 0
+	must "$holder" 'virsh migrate-setspeed web 10000'
+}
+
 try_runners_die() {
 	begin_copy
 	must "alpha beta" 'pkill -KILL -f "^clusterd: services"'
@@ -216,6 +172,13 @@ try_target_lost_at_switch() {
 }
 
 try_freeze_during_copy() {
+	begin_copy
+	must gamma "gfs freeze -t 2m /srv/data -- sh -c 'until grep frozen $D/moved; do sleep 1; done'"
+	move_ends 1 frozen
+	has_stayed
+}
+
+try_freeze_at_switch() {
 	begin_copy
 	must alpha 'gfs freeze -t 2m /srv/data -- \
 	    sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
@@ -312,9 +275,4 @@ try_oracle() {
 up_hypervisors
 start_cluster
 add_guests web
-: "${CASES:=$(sed -n 's/^try_\(.*\)() {$/\1/p' "$0")}"
-for name in $CASES; do
-	begin_case "$name"
-	"try_$name"
-done
-echo "$(echo "$CASES" | wc -w) cases with libvirt $(virsh --version)"
+run_cases

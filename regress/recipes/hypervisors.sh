@@ -38,6 +38,8 @@ up_hypervisors() {
 	echo 'UsePAM no' >/etc/ssh/sshd_config.d/lab.conf
 	# The nodes share the host's SMBIOS UUID.
 	echo 'host_uuid_source = "machine-id"' >>/etc/libvirt/libvirtd.conf
+	# libvirt would examine each emulator.
+	find /usr/bin -name 'qemu-system-*' ! -name '*x86_64' -delete
 	[ -e $D/guests ] || sh -e $D/mock-controllers
 	systemctl -q enable --now ssh libvirtd libvirt-guests
 	EOF
@@ -71,7 +73,8 @@ make_sector() {
 }
 
 # make_guest NAME: writes its image and XML to /srv/data/NAME.  Its memory has
-# 48 MiB of random data, so a copy at 1 MiB/s leaves time for a fault.
+# 48 MiB of random data, so a copy at 1 MiB/s leaves time for a fault.  FORMAT and
+# DEVICES change the guest.
 make_guest() {
 	[ -e "$D/sector" ] || make_sector
 	[ -e "$D/random" ] || head -c 48M /dev/urandom >"$D/random"
@@ -81,19 +84,20 @@ make_guest() {
 	<memory unit='MiB'>64</memory><features><acpi/></features>
 	<os><type arch='x86_64' machine='pc'>hvm</type></os>
 	<devices><controller type='usb' model='none'/><memballoon model='none'/>
-	<disk type='file'><driver type='raw' cache='none'/>
-	<source file='/srv/data/$1/disk'/><target dev='vda'/></disk></devices>
+	<disk type='file'><driver type='${FORMAT:-raw}' cache='none'/>
+	<source file='/srv/data/$1/disk'/><target dev='vda'/></disk>${DEVICES:-}</devices>
 	<q:commandline><q:arg value='-device'/>
 	<q:arg value='loader,file=$D/random,addr=0x200000,force-raw=on'/></q:commandline>
 	</domain>
 	EOF
-	must alpha "install -D -m 600 $D/sector /srv/data/$1/disk &&
+	must alpha "mkdir -p /srv/data/$1 && umask 077 &&
+	    qemu-img convert -S 0 -O ${FORMAT:-raw} $D/sector /srv/data/$1/disk &&
 	    cp $D/xml /srv/data/$1 && sync /srv/data/$1/*"
 }
 
-# print_reader GUEST BYTES: a command that prints its counters.
+# print_reader GUEST BYTES: a command that prints its counters, from IMAGE.
 print_reader() {
-	echo "qemu-img dd -U if=/srv/data/$1/disk of=/run/sectors count=2 &&
+	echo "qemu-img dd -U if=/srv/data/$1/${IMAGE:-disk} of=/run/sectors count=2 &&
 	    od -An -tu4 -j512 -N$2 /run/sectors"
 }
 

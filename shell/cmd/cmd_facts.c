@@ -361,8 +361,8 @@ cmd_facts(struct shell *sh, const struct command *cmd)
 		ex = facts_print_running(sh);
 	else if (n > 1 && strcmp(words[0], "--work") == 0)
 		ex = facts_print_work(sh, words + 1, n - 1);
-	else if (n > 3 && strcmp(words[0], "--guest") == 0)
-		ex = facts_print_guest(sh, words + 1, n - 1);
+	else if (n > 3 && strstr(words[0], "--guest") == words[0])
+		ex = facts_print_guest(sh, words, n);
 	else if (n == 3 && strcmp(words[0], "--changes") == 0)
 		ex = print_changes(sh, words + 1);
 	else if (n == 1 || (n == 2 && strcmp(words[1], "--here") == 0))

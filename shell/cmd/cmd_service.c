@@ -689,6 +689,8 @@ service_print_reasons(FILE *out, const struct table *service,
 	if (!is(&a, "no_failover", ""))
 		text_line(out, "it would not fail over: %s",
 		    get(&a, "no_failover"));
+	if (is(&a, "why", "") && !is(&a, "obstacle", ""))
+		text_line(out, "it is down: %s", get(&a, "obstacle"));
 	if (!is(&a, "unguarded_on", ""))
 		text_line(out, "these nodes lack its guard: %s",
 		    get(&a, "unguarded_on"));
@@ -713,5 +715,8 @@ service_print_reasons(FILE *out, const struct table *service,
 							   "ready",
 		    is(&a, "error", "") ? "" : "; last error: ",
 		    get(&a, "error"));
+		if (!is(&a, "doubt", ""))
+			text_line(out, "    it ranks last: %s",
+			    get(&a, "doubt"));
 	}
 }

@@ -3,32 +3,51 @@
 
 /*
  * `cluster facts --guest NAME FILE OWNER MOUNT...`, for clusterd-guest(8).  It
- * judges libvirt's XML of a guest, and prints the facts uuid=, file= and
- * owner=, an empty line, and the XML to boot.  Each file must be given to that
- * owner: OWNER, unless the XML names a user for qemu.
+ * judges libvirt's XML of a guest, and prints these facts, an empty line, and
+ * the XML to boot:
+ *
+ *   uuid, memory      the memory in MiB, without huge pages
+ *   owner             OWNER, unless the XML names a user for qemu
+ *   file              a real path that must be given to that owner
+ *   disk, base        a writable disk or a backing file, as the XML names it
+ *   needs, reads      a path that must exist; one that qemu must be able to read
+ *   medium            the same for a CD-ROM, which is left out if it is missing
+ *   exposed           a file that breaks facts_guest.4, if libvirt labels it
+ *   interface, network, port
+ *
+ * --guest-spare examines no image on the MOUNTs (guest_ready.1).  --guest-live
+ * examines and refuses no device at all.
  *
  * facts_guest.1  All that the guest writes lies below one of the MOUNTs.
  * facts_guest.2  The printed XML puts qemu into the service's slice.
- * facts_guest.3  That XML keeps libvirt from changing owners.  Otherwise the
- *     end of one qemu of a migration would take the disks from the other.
- * facts_guest.4  Only root can change where the path of such a file leads.
+ * facts_guest.3  That XML keeps libvirt from changing the owners of its disks.
+ *     Otherwise the end of one qemu of a migration would take them from the
+ *     other.  libvirt does label later files, such as those of a backup.
+ * facts_guest.4  A file gets a new owner only if no other user than root can
+ *     change where its path leads.
  */
 
+#include <ctype.h>
 #include <expat.h>
+#include <fnmatch.h>
+#include <libgen.h>
 #include <stdarg.h>
 
 #include "base/small_file.h"
 #include "config/conf_path.h"
 #include "facts.h"
 
-#define DEVICES "/domain/devices/"
-#define NVRAM	"/domain/os/nvram"
-#define BLANKS	" \t\r\n"
+#define DEVICES	   "/domain/devices/"
+#define NVRAM	   "/domain/os/nvram"
+#define BLANKS	   " \t\r\n"
+#define KEEP_OWNER "<seclabel model='dac' relabel='no'/>"
 
 enum {
 	XML_MAX = 1 << 20,
 	PLACE_LEN = 1024,
-	UUID_LEN = 36
+	UUID_LEN = 36,
+	LINKS_MAX = 40,
+	WORD_LEN = 32
 };
 
 struct guest {
@@ -45,7 +64,12 @@ struct guest {
 	char text[PATH_MAX];   /* since the last tag */
 	char source[PATH_MAX]; /* of the current device */
 	char type[16];	       /* of that device, unless it has a path */
-	bool readonly;
+	char policy[WORD_LEN]; /* its startupPolicy */
+	char bridge[WORD_LEN], port[WORD_LEN];
+	double unit, memory, current_memory; /* in MiB */
+	bool is_spare, is_live;
+	bool readonly, is_cdrom, is_transient, keeps_owner;
+	bool has_hugepages, has_exposed_file;
 	bool has_name, has_uuid, has_nvram, needs_nvram, refused;
 };
 
@@ -65,7 +89,25 @@ static void PRINTF_LIKE(2, 3) refuse(struct guest *g, const char *fmt, ...)
 static bool
 is_at(const struct guest *g, const char *place)
 {
-	return strcmp(g->place, place) == 0;
+	return fnmatch(place, g->place, 0) == 0;
+}
+
+/* A line break must not begin another fact. */
+static void
+print_fact(const struct guest *g, const char *name, const char *value)
+{
+	if (value[0] == '\0')
+		return;
+	fprintf(g->sh->out, "%s=", name);
+	for (; *value != '\0'; value++)
+		fputc(*value == '\n' ? '?' : *value, g->sh->out);
+	fputc('\n', g->sh->out);
+}
+
+static void
+add_markup(struct guest *g, const char *text)
+{
+	wbuf_bytes(&g->xml, text, strlen(text));
 }
 
 static const char *
@@ -96,6 +138,32 @@ is_on_volume(const struct guest *g, const char *path)
 	return false;
 }
 
+/* Unlike realpath(3), this does not look at the file on the volume. */
+static bool
+leads_to_volume(const struct guest *g, const char *path)
+{
+	char at[2 * PATH_MAX], folder[PATH_MAX], target[PATH_MAX];
+	ssize_t len;
+
+	(void)strlcpy(at, path, sizeof(at));
+	for (unsigned i = 0; i < LINKS_MAX; i++) {
+		if (is_on_volume(g, at))
+			return true;
+		(void)strlcpy(target, at, sizeof(target));
+		if (realpath(dirname(target), folder) == NULL)
+			break;
+		if (is_on_volume(g, folder))
+			return true;
+		if ((len = readlink(at, target, sizeof(target) - 1)) <= 0)
+			break;
+		target[len] = '\0';
+		(void)snprintf(at, sizeof(at), "%s/%s",
+		    target[0] == '/' ? "" : folder,
+		    target + (target[0] == '/'));
+	}
+	return false;
+}
+
 /* facts_guest.4.  The file itself belongs to qemu's user. */
 static bool
 find_way_flaw(const char *path, char why[PATH_MAX])
@@ -113,6 +181,18 @@ find_way_flaw(const char *path, char why[PATH_MAX])
 	return path_describe_flaw(&flaws, why, PATH_MAX);
 }
 
+static bool
+note_exposure(const struct guest *g, const char *path)
+{
+	char why[PATH_MAX];
+
+	if (g->is_spare || g->is_live || path[0] != '/' ||
+	    !find_way_flaw(path, why))
+		return false;
+	print_fact(g, "exposed", path);
+	return true;
+}
+
 /* facts_guest.1 */
 static void
 judge_storage(struct guest *g, const char *path)
@@ -120,6 +200,8 @@ judge_storage(struct guest *g, const char *path)
 	char real[PATH_MAX] = "", why[PATH_MAX];
 	struct stat st = { .st_mode = 0 };
 
+	if (g->is_spare && leads_to_volume(g, path))
+		return;
 	if (path[0] == '/' &&
 	    (realpath(path, real) == NULL || stat(real, &st) == -1))
 		refuse(g,
@@ -148,13 +230,42 @@ is_at_storage(const struct guest *g)
 	    is_at(g, NVRAM);
 }
 
+static const char *
+get_source(const char **attributes)
+{
+	static const char *const names[] = { "file", "dev", "dir", "path",
+		"volume", "name" };
+
+	for (size_t i = 0; i < NITEMS(names); i++)
+		if (get_attribute(attributes, names[i])[0] != '\0')
+			return get_attribute(attributes, names[i]);
+	return "";
+}
+
+static void
+note_source(struct guest *g, const char **attributes)
+{
+	(void)strlcpy(g->source,
+	    g->type[0] == '\0' ? get_attribute(attributes, "file") :
+				 get_source(attributes),
+	    PATH_MAX);
+	(void)strlcpy(g->policy, get_attribute(attributes, "startupPolicy"),
+	    WORD_LEN);
+	g->is_cdrom &= g->type[0] == '\0' && g->policy[0] == '\0';
+	if (g->is_cdrom && !g->is_spare && !g->is_live &&
+	    access(g->source, F_OK) == -1 && errno == ENOENT)
+		g->omitted = strlen(g->place);
+}
+
 static void
 note_storage(struct guest *g, const char **attributes)
 {
 	const char *type = get_attribute(attributes, "type");
 
 	if (is_at_storage(g)) {
-		g->readonly = has_attribute(attributes, "device", "cdrom");
+		g->is_cdrom = has_attribute(attributes, "device", "cdrom");
+		g->readonly = g->is_cdrom;
+		g->is_transient = g->keeps_owner = false;
 		g->source[0] = g->type[0] = '\0';
 		if (strcmp(type,
 			is_at(g, DEVICES "filesystem") ? "mount" : "file") != 0)
@@ -162,14 +273,39 @@ note_storage(struct guest *g, const char **attributes)
 	} else if (is_at(g, DEVICES "disk/readonly") ||
 	    is_at(g, DEVICES "filesystem/readonly"))
 		g->readonly = true;
+	else if (is_at(g, DEVICES "disk/transient"))
+		g->is_transient = true;
+	else if (is_at(g, DEVICES "disk/source/seclabel"))
+		g->keeps_owner |= has_attribute(attributes, "model", "dac") &&
+		    has_attribute(attributes, "relabel", "no");
+	else if (is_at(g, DEVICES "disk/backingStore*/source") &&
+	    get_source(attributes)[0] == '/')
+		print_fact(g, "base", get_source(attributes));
 	else if (g->source[0] != '\0')
 		return; /* libvirt takes the first source */
 	else if (is_at(g, DEVICES "disk/source") || is_at(g, NVRAM "/source"))
-		(void)strlcpy(g->source, get_attribute(attributes, "file"),
-		    PATH_MAX);
+		note_source(g, attributes);
 	else if (is_at(g, DEVICES "filesystem/source"))
 		(void)strlcpy(g->source, get_attribute(attributes, "dir"),
 		    PATH_MAX);
+}
+
+/*
+ * facts_guest.3.  Only a <source> can have a label.  The path also stays in the
+ * text, where libvirt before 8.5 reads it.
+ */
+static void
+add_nvram_source(struct guest *g, const char *path)
+{
+	char code[8];
+
+	add_markup(g, "<source file='");
+	for (; *path != '\0'; path++) {
+		(void)snprintf(code, sizeof(code),
+		    strchr("<&'\t", *path) != NULL ? "&#%d;" : "%c", *path);
+		add_markup(g, code);
+	}
+	add_markup(g, "'>" KEEP_OWNER "</source>");
 }
 
 static void
@@ -180,7 +316,20 @@ end_storage(struct guest *g)
 	    g->source;
 
 	g->has_nvram |= is_at(g, NVRAM) && path[0] != '\0';
-	if (!g->readonly && g->type[0] != '\0')
+	if (is_at(g, NVRAM) && g->source[0] == '\0' && path[0] != '\0')
+		add_nvram_source(g, path);
+	if (is_at(g, DEVICES "disk") && !g->readonly && !g->is_transient)
+		print_fact(g, "disk", path[0] != '\0' ? path : g->type);
+	if (g->is_live)
+		return;
+	if (g->readonly && path[0] == '/' && !is_at(g, DEVICES "disk"))
+		print_fact(g, "needs", path);
+	else if (g->readonly && path[0] == '/') {
+		if (strcmp(g->policy, "optional") != 0)
+			print_fact(g, g->is_cdrom ? "medium" : "reads", path);
+		if (!g->keeps_owner)
+			(void)note_exposure(g, path);
+	} else if (!g->readonly && g->type[0] != '\0')
 		refuse(g,
 		    "the guest writes to a disk of the type %s, outside the service's volumes: use type='file' and a path on a volume",
 		    g->type);
@@ -204,6 +353,99 @@ note_firmware(struct guest *g, const char **attributes)
 		refuse(g,
 		    "the guest's emulated TPM would lose its keys at each boot: remove <tpm> from %s if the guest needs none",
 		    g->file);
+}
+
+/* Returns the MiB of a unit such as "k", "MB" or "GiB". */
+static double
+parse_unit(const char *unit)
+{
+	const double base = strlen(unit) == 2 ? 1000 : 1024;
+	const int letter = unit[0] == '\0' ? 'k' : tolower((uint8_t)unit[0]);
+	double size = 1.0 / (1 << 20);
+
+	for (const char *p = "bkmgtpe"; *p != '\0'; p++) {
+		if (*p == letter)
+			return size;
+		size *= base;
+	}
+	return 0;
+}
+
+static void
+note_needs(struct guest *g, const char **attributes)
+{
+	const char *network = get_attribute(attributes, "network");
+	const char *device = get_attribute(attributes, "dev");
+
+	g->unit = parse_unit(get_attribute(attributes, "unit"));
+	g->has_hugepages |= is_at(g, "/domain/memoryBacking/hugepages");
+	if (is_at(g, "/domain/sysinfo/entry"))
+		g->has_exposed_file |=
+		    note_exposure(g, get_attribute(attributes, "file"));
+	if (is_at(g, DEVICES "interface"))
+		g->bridge[0] = g->port[0] = '\0';
+	if (is_at(g, DEVICES "interface/target"))
+		(void)strlcpy(g->port, device, WORD_LEN);
+	if (!is_at(g, DEVICES "interface/source"))
+		return;
+	(void)strlcpy(g->bridge, get_attribute(attributes, "bridge"), WORD_LEN);
+	print_fact(g, "network", network);
+	if (network[0] != '\0')
+		return;
+	print_fact(g, "interface", g->bridge);
+	print_fact(g, device[0] == '/' ? "needs" : "interface", device);
+}
+
+static void
+end_needs(struct guest *g)
+{
+	/* No element keeps libvirt from labelling these files. */
+	static const char *const labelled[] = { "/domain/os/kernel",
+		"/domain/os/initrd", "/domain/os/dtb", "/domain/os/shim",
+		"/domain/os/acpi/table", "/domain/devices/memory/source/path" };
+	char text[2 * WORD_LEN];
+
+	for (size_t i = 0; i < NITEMS(labelled); i++)
+		if (is_at(g, labelled[i]) && g->text[0] == '/') {
+			print_fact(g, "needs", g->text);
+			g->has_exposed_file |= note_exposure(g, g->text);
+		}
+	if ((is_at(g, DEVICES "emulator") || is_at(g, "/domain/os/loader")) &&
+	    g->text[0] == '/')
+		print_fact(g, "needs", g->text);
+	if (is_at(g, "/domain/memory"))
+		g->memory = strtod(g->text, NULL) * g->unit;
+	if (is_at(g, "/domain/currentMemory"))
+		g->current_memory = strtod(g->text, NULL) * g->unit;
+	if (is_at(g, DEVICES "interface") && g->bridge[0] != '\0' &&
+	    g->port[0] != '\0') {
+		(void)snprintf(text, sizeof(text), "%s %s", g->port, g->bridge);
+		print_fact(g, "port", text);
+	}
+}
+
+/* facts_guest.3.  Call it after the start tag has been copied. */
+static void
+keep_owner(struct guest *g, const char **attributes)
+{
+	const bool is_file = is_at(g, DEVICES "disk*/source") ||
+	    is_at(g, NVRAM "/source") ||
+	    (is_at(g, DEVICES "*/source") &&
+		get_attribute(attributes, "path")[0] == '/');
+	bool is_empty;
+
+	if (g->omitted != 0 || g->xml.err)
+		return;
+	is_empty = g->xml.data[g->xml.len - 2] == '/';
+	if (is_at(g, NVRAM) && !is_empty &&
+	    has_attribute(attributes, "type", "")) {
+		g->xml.len--;
+		add_markup(g, " type='file'>");
+	} else if (is_file && get_source(attributes)[0] != '\0') {
+		g->xml.len -= is_empty ? 2 : 0;
+		add_markup(g,
+		    is_empty ? ">" KEEP_OWNER "</source>" : KEEP_OWNER);
+	}
 }
 
 static void
@@ -235,7 +477,9 @@ start_element(void *arg, const char *name, const char **attributes)
 		refuse(g, "%s is nested too deeply: correct it", g->file);
 	g->text[0] = '\0';
 	note_storage(g, attributes);
-	note_firmware(g, attributes);
+	note_needs(g, attributes);
+	if (!g->is_live)
+		note_firmware(g, attributes);
 	if (is_at(g, "/domain/seclabel"))
 		g->in_label = has_attribute(attributes, "model", "dac") &&
 		    has_attribute(attributes, "type", "static");
@@ -244,6 +488,7 @@ start_element(void *arg, const char *name, const char **attributes)
 		strcmp(name, "seclabel") == 0 && g->omitted == 0))
 		g->omitted = strlen(g->place);
 	XML_DefaultCurrent(g->parser);
+	keep_owner(g, attributes);
 }
 
 static void
@@ -255,9 +500,10 @@ end_element(void *arg, const char *name)
 		return;
 	if (is_at_storage(g))
 		end_storage(g);
+	end_needs(g);
 	if (is_at(g, "/domain/name") && strcmp(g->text, g->name) != 0)
 		refuse(g,
-		    "%s names the guest \"%.40s\", and not %s: give the guest and its service one name",
+		    "%s names the guest \"%.40s\", and not %s: give the guest and its service one name; see: virsh help domrename",
 		    g->file, g->text, g->name);
 	g->has_name |= is_at(g, "/domain/name");
 	if (is_at(g, "/domain/uuid") && strlen(g->text) == UUID_LEN &&
@@ -338,25 +584,47 @@ parse_file(struct guest *g)
 		parse_text(g, text, (int)len);
 }
 
+/*
+ * facts_guest.2 to 4.  With an exposed file libvirt must label nothing, and then
+ * it refuses the labels of devices.
+ */
+static void
+print_result(struct guest *g)
+{
+	const double memory =
+	    g->current_memory > 0 ? g->current_memory : g->memory;
+	void *label;
+
+	while (g->has_exposed_file &&
+	    (label = memmem(g->xml.data, g->xml.len, KEEP_OWNER,
+		 strlen(KEEP_OWNER))) != NULL)
+		memset(label, ' ', strlen(KEEP_OWNER));
+	fprintf(g->sh->out,
+	    "memory=%.0f\nowner=%s\n\n"
+	    "%.*s<resource><partition>/clusterd/%s</partition></resource>\n"
+	    "<seclabel type='static' model='dac' relabel='%s'>"
+	    "<label>%s</label></seclabel>\n</domain>\n",
+	    g->has_hugepages ? 0 : memory, g->owner, (int)g->xml.len,
+	    (const char *)g->xml.data, g->name,
+	    g->has_exposed_file ? "no" : "yes", g->owner);
+}
+
 int
 facts_print_guest(struct shell *sh, char *const *words, unsigned n)
 {
 	struct guest g = { .sh = sh,
-		.name = words[0],
-		.file = words[1],
-		.mounts = words + 3,
-		.nmounts = n - 3 };
+		.is_spare = strcmp(words[0], "--guest-spare") == 0,
+		.is_live = strcmp(words[0], "--guest-live") == 0,
+		.name = words[1],
+		.file = words[2],
+		.mounts = words + 4,
+		.nmounts = n - 4 };
 
-	(void)strlcpy(g.owner, words[2], sizeof(g.owner));
-	wbuf_init(&g.xml, (size_t)2 * XML_MAX);
+	(void)strlcpy(g.owner, words[3], sizeof(g.owner));
+	wbuf_init(&g.xml, (size_t)4 * XML_MAX);
 	parse_file(&g);
-	if (!g.refused) /* facts_guest.2 and 3 */
-		fprintf(sh->out,
-		    "owner=%s\n\n%.*s<resource><partition>/clusterd/%s</partition></resource>\n"
-		    "<seclabel type='static' model='dac' relabel='no'>"
-		    "<label>%s</label></seclabel>\n</domain>\n",
-		    g.owner, (int)g.xml.len, (const char *)g.xml.data, g.name,
-		    g.owner);
+	if (!g.refused)
+		print_result(&g);
 	wbuf_free(&g.xml);
 	return g.refused ? EX_BAD_FILE : EX_DONE;
 }

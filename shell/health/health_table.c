@@ -274,7 +274,9 @@ static const struct condition table[] = {
 	    "stopped it with clustershell(8). This is also true "
 	    "while its units stop and start, as during each move, "
 	    "until its check has succeeded, and while its ready "
-	    "program fails on its own node.",
+	    "program fails on its own node. A guest is also down while it "
+	    "is paused, its qemu does not answer, or its port has left its "
+	    "bridge.",
 	    { "No node is ready: each is in standby, or lacks systemd, "
 	      "the unit, a volume, or the network of the address.",
 		"A lost node may still run the service, and is not known "
@@ -299,7 +301,8 @@ static const struct condition table[] = {
 	{ "SERVICE_UNPROVEN", SEV_ERROR, SCOPE_CLUSTER, check_service_unproven,
 	    "A member has not examined the units of a service for a minute. The "
 	    "state of the service may be out of date, and a failure would move "
-	    "nothing.",
+	    "nothing. For a guest it also means that a node could boot a disk "
+	    "which the guest has left; see clusterd-guest(8).",
 	    { "The node's process \"services\" cannot start, or hangs.",
 		"systemd does not answer there.",
 		"The key-value store is full while a member runs 0.3.0." },
@@ -664,9 +667,11 @@ static const struct condition table[] = {
 		"clusterd-fencing(7)." } },
 	{ "SERVICE_UNREADY", SEV_WARNING, SCOPE_CLUSTER, check_service_unready,
 	    "A service runs, or a guest is stopped, but one of its nodes is "
-	    "not ready for it. A node in standby is not reported.",
+	    "not ready for it, or ranks last for a guest. A node in standby is "
+	    "not reported.",
 	    { "The service's ready program fails there.",
-		"The node lacks systemd, the unit, or the network of the address." },
+		"The node lacks systemd, the unit, or the network of the address.",
+		"It lacks a file, a bridge, a network or the memory of a guest." },
 	    { "Type \"why service\" with its name, and remove the obstacle.",
 		"If that node shall never run the service, set \"nodes\" in the "
 		"service's entry." } },

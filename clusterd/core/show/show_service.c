@@ -208,6 +208,15 @@ is_vacating(const struct service_member *m)
 	return m->report.reason == REASON_VACATES;
 }
 
+/* service_keys.9; "" if the detail explains another finding. */
+static const char *
+get_doubt(const struct service_report *r)
+{
+	return (r->guest & (GUEST_IS_UNRECORDED | GUEST_IS_DOWN)) == 0 ?
+	    r->detail :
+	    "";
+}
+
 /* Standby is no fault, and a missing mount has conditions of its own. */
 static void
 find_unready(const struct show *s, const struct survey *v, char text[LONG])
@@ -226,7 +235,32 @@ find_unready(const struct show *s, const struct survey *v, char text[LONG])
 		    conf_service_rank(s->nd->conf, v->entry, m->node) != 0)
 			(void)snprintf(text, LONG, "%s is not ready: %s",
 			    show_name(s->nd, m->node), m->report.obstacle);
+		else if (text[0] == '\0' && v->place.holder != NULL &&
+		    m->report.obstacle[0] == '\0' &&
+		    get_doubt(&m->report)[0] != '\0')
+			(void)snprintf(text, LONG, "%s ranks last: %s",
+			    show_name(s->nd, m->node), m->report.detail);
 	}
+}
+
+/* Sets the text if a node could boot a disk that the guest has left. */
+static void
+find_old_disk(const struct show *s, const struct survey *v, char text[LONG])
+{
+	for (const struct service_member *m = v->members; m < v->members + v->n;
+	     m++)
+		if ((m->report.guest & GUEST_IS_UNRECORDED) != 0)
+			(void)snprintf(text, LONG,
+			    "it could boot from an old disk, because %s has not written the record of its disks: %s",
+			    show_name(s->nd, m->node),
+			    (m->report.guest & GUEST_IS_DOWN) != 0 ?
+				"the volume does not take it" :
+				m->report.detail);
+		else if ((m->report.guest & GUEST_IS_OUTDATED) != 0 &&
+		    v->place.unaware != NULL)
+			(void)snprintf(text, LONG,
+			    "it could boot from an old disk, because %s runs 0.5.0, which ignores the record of its disks; correct the guest's XML",
+			    show_name(s->nd, v->place.unaware->node));
 }
 
 /* Adds the faults that do not change the state of the service. */
@@ -241,6 +275,7 @@ add_faults(struct show *s, const struct survey *v)
 	list_members(s, v, is_unguarded, unguarded);
 	find_unproven(s, v, unproven);
 	find_unready(s, v, unready);
+	find_old_disk(s, v, unproven);
 	if (m != NULL)
 		(void)snprintf(untrusted, LONG, "on %s, %s",
 		    show_name(s->nd, m->node), m->report.distrust);
@@ -426,6 +461,9 @@ find_holder_obstacle(const struct show *s, const struct survey *v,
 		r->reason == REASON_READY_FAILED))
 		(void)snprintf(text, LONG, "on %s, %s",
 		    show_name(s->nd, v->place.holder->node), r->obstacle);
+	else if ((r->guest & GUEST_IS_DOWN) != 0 && v->wish.pause == PAUSE_NONE)
+		(void)snprintf(text, LONG, "on %s, %s",
+		    show_name(s->nd, v->place.holder->node), r->detail);
 }
 
 /* From the switch on, a guest is stopping and starting like any service. */
@@ -517,7 +555,9 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 	    v->place.holder->report.state == SERVICE_STOPPING ||
 	    (n = conf_node(c, v->place.holder->node)) == NULL)
 		return;
-	if (v->place.best == NULL && find_member(v, will_retry) == NULL &&
+	if ((v->place.holder->report.guest & GUEST_IS_FLAWED) != 0)
+		(void)strlcpy(text, v->place.holder->report.obstacle, LONG);
+	else if (v->place.best == NULL && find_member(v, will_retry) == NULL &&
 	    find_member(v, is_vacating) == NULL) {
 		find_obstacle(s, v, text);
 		if (text[0] == '\0')
@@ -663,6 +703,7 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 		    TRUTH(v->wish.origin == n->id ||
 			find_home(s->nd->conf, v) == n->id) },
 		{ "migration", STR(service_name_phase(r->move.phase)) },
+		{ "doubt", STR(get_doubt(r)) },
 	    });
 }
 

@@ -14,7 +14,7 @@ isolate_case "$@"
 GUEST=$O/sbin/clusterd-guest
 VOLUME='/run/a $(volume)'
 XML=$VOLUME/web.xml
-FILES=/run/clusterd/services/web-1
+FILES=/run/clusterd/services/web-1 STATE=/run/clusterd/guests/web-1
 # No process has this number.
 export UUID=0a1b2c3d-0000-4000-8000-00000000000f MAINPID=99999999
 
@@ -69,11 +69,13 @@ prepare() {
 	atf_check mount -t tmpfs -o mode=755 run /run
 	mkdir -p bin "$VOLUME" /run/proc /run/libvirt/qemu "${FILES%/*}"
 	atf_check mount --rbind /proc /run/proc
-	for folder in "$VOLUME" /sys/fs/cgroup /proc; do
+	for folder in "$VOLUME" /sys/fs/cgroup /sys/class/net /var/log /proc; do
 		atf_check mount -t tmpfs -o mode=755 mock "$folder"
 	done
 	ln -s /run/proc/self /proc
-	mkdir /proc/$MAINPID
+	mkdir -p /proc/$MAINPID/fd /var/log/libvirt/qemu
+	ln -s "$VOLUME/a&b" /proc/$MAINPID/fd/3
+	echo 100.00 0 >/proc/uptime
 	printf '%s\n' '0::/clusterd.slice/clusterd-web\x2d1.slice/q.scope' >/proc/$MAINPID/cgroup
 	echo cpu >/sys/fs/cgroup/cgroup.controllers
 	touch "$VOLUME/a&b" "$VOLUME-2" $FILES.permit $FILES.held calls
@@ -181,7 +183,8 @@ start_body() {
 	atf_check "$GUEST" start web-1
 	has_called 1 'create --paused'
 	atf_check -o match:'>/clusterd/web-1<' -o not-match:"/machine|'dac'/" \
-	    -o match:"relabel='no'><label>.77:.78<" -o match:"a&amp;b'/></disk>" cat booted
+	    -o match:"relabel='yes'><label>.77:.78<" \
+	    -o match:"a&amp;b'><seclabel model='dac' relabel='no'/></source></disk>" cat booted
 	atf_check -o inline:'77:78\n' stat -c %u:%g "$VOLUME/a&b"
 
 	echo 'paused (migrating)' >state
@@ -220,9 +223,17 @@ send_body() {
 	echo 'sed "s|/a&amp;b|-2|" booted' >on.dumpxml
 	sends 3 1 'outside the service'
 	rm on.dumpxml
+	set_phase sending 8
+	echo 'rm on.domjobinfo; echo Job type: Unbounded' >on.domjobinfo
+	sends 8 1 'a backup'
+	atf_check -s exit:10 "$GUEST" abort web-1 8
+	has_called 0 domjobabort
+	set_phase sending 9
+	echo 'echo error: No route to host; false' >on.migrate
+	sends 9 1 'first link.*fd00::2.*bond'
 	set_phase sending 4
 	echo 'paused (user)' >state
-	sends 4 1 'is paused'
+	sends 4 1 'is paused.*service web-1 move beta --cold'
 	atf_check -s exit:10 "$GUEST" abort web-1 4
 	has_called 0 resume
 	echo running >state
@@ -269,7 +280,7 @@ abort_body() {
 	done
 	echo 'rm on.domjobinfo; echo Job type: Unbounded' >on.domjobinfo
 	atf_check -s exit:10 "$GUEST" abort web-1 2
-	has_called 2 domjobinfo
+	has_called 3 domjobinfo
 	has_called 1 resume
 
 	# A late call must not touch the next migration.
@@ -286,7 +297,247 @@ abort_body() {
 	sends 3 1 aborted
 }
 
+# tests ROLE STATUS PATTERN
+tests() {
+	atf_check -s exit:"$2" -o match:"$3" sh -c '"$@" 2>&1' sh \
+	    "$GUEST" test web-1 "$1" "$XML" "$VOLUME"
+}
+
+# point FILE IMAGE: replaces the first disk in that XML.
+point() {
+	touch "$VOLUME/$2"
+	sed -i "/<devices>/s|file='[^']*'|file='$VOLUME/$2'|" "$1"
+}
+
+switch_disk() {
+	point booted "$1"
+	atf_check "$GUEST" watch web-1 free
+}
+
+atf_test_case record
+record_body() {
+	prepare
+	point "$XML" base
+	atf_check "$GUEST" start web-1
+	atf_check "$GUEST" watch web-1 blocked
+	atf_check test ! -e "$XML.disks"
+	switch_disk base
+	point "$XML" restored
+	tests spare 0 '^32 $'
+	point "$XML" base
+
+	# A snapshot, its name in the XML, a migration, and a commit.
+	switch_disk top
+	tests spare 15 'written to .*/top: name that'
+	tests holder 15 'written to .*/top'
+	point "$XML" top
+	tests spare 0 .
+	set_phase arrived 1
+	chown 0 "$VOLUME/top"
+	atf_check "$GUEST" start web-1
+	atf_check -o inline:'77\n' stat -c %u "$VOLUME/top"
+	: >$FILES.held
+	switch_disk base
+	tests spare 15 'has left .*/top'
+	point "$XML" restored
+	tests spare 0 .
+	point "$XML" base
+
+	# No error clears the record, and the holder repairs it.
+	switch_disk top
+	for answer in false : 'echo "<domain>"'; do
+		echo "$answer" >on.dumpxml
+		atf_check -s exit:1 -e ignore "$GUEST" watch web-1 free
+		tests spare 15 'written to'
+	done
+	rm on.dumpxml
+	for edit in d /live=/d s/format=1/format=2/; do
+		sed -i $edit "$XML.disks"
+		tests spare 1 'it is damaged'
+		switch_disk top
+	done
+
+	# The volume refuses the next change, until after the stop.
+	switch_disk base
+	atf_check mount -o remount,ro "$VOLUME"
+	sed -i "s|type='file'><source file='[^']*'|type='block'><source dev='/dev/b'|" booted
+	set_phase sending 2
+	sends 2 1 'cannot be written: Read-only'
+	atf_check "$GUEST" stop web-1
+	atf_check -o match:Read-only cat $STATE/unwritten
+	atf_check mount -o remount,rw "$VOLUME"
+	atf_check "$GUEST" flush web-1
+	atf_check test ! -e $STATE/unwritten
+	atf_check -s exit:1 -e match:'written to /dev/b' "$GUEST" start web-1
+	atf_check -o match:'written to /dev/b' cat $STATE/error
+	rm "$XML.disks"
+	atf_check "$GUEST" start web-1
+
+	# A stop records a change itself, and a boot starts a new record.
+	point booted top
+	atf_check "$GUEST" stop web-1
+	tests stopped 15 'written to'
+	point "$XML" top
+	atf_check "$GUEST" start web-1
+	switch_disk top
+	point "$XML" base
+	tests spare 0 .
+}
+
+atf_test_case needs
+needs_body() {
+	prepare
+	install -m 600 /dev/null /run/private
+	ln -s "$VOLUME/none" /run/link
+	ln -s "$VOLUME" /run/folder
+	mkdir /sys/class/net/br0
+	echo 'echo "Active: $3"; echo Bridge: br9' >on.net-info
+	while IFS='|' read -r role status message devices elements; do
+		write_xml "$devices" "$elements"
+		tests "$role" "$status" "$message"
+	done <<-EOF
+	spare|0|^32 $|<interface><source bridge='br0'/></interface>
+	spare|0|^0 $||<memoryBacking><hugepages/></memoryBacking>
+	spare|1|br9 is missing|<interface><source bridge='br9'/></interface>
+	spare|1|eth9 is missing|<interface type='direct'><source dev='eth9'/></interface>
+	spare|1|inactive|<interface><source network='no'/></interface>
+	spare|1|br9 is missing|<interface><source network='yes'/></interface>
+	spare|13|^32 .*without /a|<disk device='cdrom'><source file='/a'/></disk>
+	spare|0|^32 $|<disk device='cdrom'><source file='/a' startupPolicy='optional'/></disk>
+	spare|1|/a is missing|<disk><source file='/a'/><readonly/></disk>
+	spare|1|cannot read|<disk device='cdrom'><source file='/run/private'/></disk>
+	spare|1|/k is missing||<os><kernel>/k</kernel></os>
+	spare|14|outside|<disk><source file='$VOLUME-2'/></disk>
+	spare|0|^32 $|<disk><source file='$VOLUME/none'/></disk>
+	spare|0|^32 $|<disk><source file='/run/link'/></disk>
+	spare|0|^32 $|<disk><source file='/run/folder/none'/></disk>
+	holder|14|No such file|<disk><source file='$VOLUME/none'/></disk>
+	stopped|14|No such file|<disk><source file='$VOLUME/none'/></disk>
+	EOF
+	write_xml
+	sed -i "s/'KiB'>32768/'G'>2/" "$XML"
+	echo 'echo error: invalid argument: unknown suffix; false' >on.domxml-to-native
+	tests spare 1 'libvirt refuses.*unknown suffix'
+	echo 'echo error: internal error: a device; false' >on.domxml-to-native
+	tests spare 0 '^2048 libvirt may refuse'
+	rm on.domxml-to-native
+	echo "[ \$2 = --all ] || echo '$UUID clone '" >on.list
+	tests spare 1 'clone has the same UUID'
+	echo "echo '$UUID web-1'" >on.list
+	tests spare 1 'edits do not apply.*web.xml'
+	echo 'exit 137' >on.list
+	tests spare 1 '^libvirt has not answered in 10 seconds$'
+	rm on.list
+
+	write_xml "<disk device='cdrom'><source file='/a'/></disk>"
+	atf_check "$GUEST" start web-1
+	atf_check -o match:"'cdrom'></disk>" cat booted
+	write_xml
+	sed -i "s|</disk>|<backingStore><source file='/base'/></backingStore>&|" booted
+	atf_check "$GUEST" watch web-1 free
+	tests spare 1 '/base is missing'
+	tests stopped 0 .
+}
+
+# libvirt may give qemu's user no file that another user can replace.
+atf_test_case labels
+labels_body() {
+	prepare
+	install -d -o 99 "$VOLUME/own"
+	touch "$VOLUME/own/file"
+	write_xml '' "<os><kernel>$VOLUME/own/file</kernel></os>"
+	atf_check "$GUEST" start web-1
+	atf_check -o match:"relabel='no'><label>" -o not-match:"relabel='no'/>" cat booted
+	atf_check "$GUEST" stop web-1
+	medium="<disk device='cdrom'><source file='$VOLUME/own/file'/></disk>"
+	write_xml "$medium<serial><source path='/log'/></serial>" \
+	    "<os><nvram>$VOLUME/a&amp;b</nvram></os>"
+	atf_check "$GUEST" start web-1
+	atf_check_equal 4 "$(grep -o "relabel='no'/></source>" booted | wc -l)"
+	set_phase sending 1
+	echo 'echo error: far; false' >on.migrate
+	sends 1 1 'libvirt: far'
+	sed -i "s|</devices>|$medium&|" booted
+	set_phase sending 2
+	sends 2 1 'another user can replace'
+	point booted own/file
+	set_phase arrived 3
+	atf_check -e match:'another user' "$GUEST" start web-1
+	atf_check -o inline:'0\n' stat -c %u "$VOLUME/own/file"
+}
+
+atf_test_case watch
+watch_body() {
+	prepare
+	write_xml "<interface><source bridge='br0'/><target dev='vnet0'/></interface>"
+	atf_check "$GUEST" start web-1
+	mkdir /sys/class/net/vnet0
+	atf_check -s exit:16 -e match:'ip link set vnet0 master br0' "$GUEST" watch web-1 free
+	mkdir /sys/class/net/vnet0/master
+	atf_check "$GUEST" watch web-1 free
+	: >calls
+	echo 'echo "occupied (12.345s)"' >on.domcontrol
+	atf_check -s exit:16 -e match:'does not answer' "$GUEST" watch web-1 free
+	has_called 0 domblkerror
+	echo 'paused (user)' >state
+	atf_check -s exit:16 -e match:'virsh resume' "$GUEST" watch web-1 free
+	atf_check "$GUEST" watch web-1 shared
+	atf_check -s exit:1 "$GUEST" resume web-1
+	echo 'paused (I/O error)' >state
+	atf_check -s exit:17 -e match:'I/O error' "$GUEST" watch web-1 free
+
+	atf_check mount -o remount,size=1M "$VOLUME"
+	atf_check -s exit:1 "$GUEST" resume web-1
+	atf_check mount -o remount,size=9M "$VOLUME"
+	ln -s /dead /proc/$MAINPID/fd/4
+	atf_check -s exit:1 -e ignore "$GUEST" resume web-1
+	rm /proc/$MAINPID/fd/4
+	mv $FILES.permit permit
+	atf_check -s exit:1 "$GUEST" resume web-1
+	has_called 0 resume
+	mv permit $FILES.permit
+	atf_check "$GUEST" resume web-1
+	has_called 1 resume
+}
+
+# virsh fails, and qemu is gone.  The log also has the earlier migrations.
+atf_test_case evidence
+evidence_body() {
+	prepare
+	log=/var/log/libvirt/qemu/web-1.log
+	begins='initiating migration' ends='shutting down, reason=migrated'
+	: >$log
+	echo "cat lines >>$log; : >/proc/$MAINPID/cmdline; false" >on.migrate
+	while IFS='|' read -r result lines; do
+		atf_check "$GUEST" start web-1
+		echo "$lines" | tr '|' '\n' | sed 's/^/2027-01-01 10:00:00.000+0000: /' >lines
+		set_phase sending 1
+		sends 1 1
+		atf_check -s exit:"$result" "$GUEST" abort web-1 1
+	done <<-EOF
+	0|$begins|$ends
+	10|
+	10|$begins|shutting down, reason=crashed
+	10|$begins|$begins|$ends
+	10|$begins|$ends|starting up libvirt
+	EOF
+
+	atf_check "$GUEST" start web-1
+	set_phase sending 2
+	echo 'until grep -q domjobabort calls; do sleep 0.05; done; false' >on.migrate
+	echo "<domstatus state='paused' reason='migration'>" >/run/libvirt/qemu/web-1.xml
+	atf_check -s exit:11 -o ignore "$GUEST" send web-1 2 beta beta
+	echo 110.00 0 >/proc/uptime
+	sends 2 1 'paused for 10 seconds'
+	atf_check -s exit:10 "$GUEST" abort web-1 2
+}
+
 atf_init_test_cases() {
+	atf_add_test_case record
+	atf_add_test_case needs
+	atf_add_test_case labels
+	atf_add_test_case watch
+	atf_add_test_case evidence
 	atf_add_test_case bad_input
 	atf_add_test_case start
 	atf_add_test_case send

@@ -103,11 +103,13 @@ struct qemu {
 	enum copy_state	 copy;
 	uint64_t	 serial, due;
 	struct machine	*target;
+	enum guest_status pause;	/* outside a migration; 0: none */
 };
 
 struct guest {
 	uint64_t	 disk;		/* a running qemu raises it */
 	unsigned	 boots, copies;
+	enum guest_status flaw;		/* only the holder finds it */
 };
 
 /* It ends with its runner. */
@@ -140,7 +142,10 @@ struct machine {
 	struct qemu	 qemus[SERVICES];
 	bool		 libvirt_is_down, is_unreachable, loses_answer;
 	bool		 vacates;	/* SERVICE_VACATE_KEY */
+	bool		 drops_virsh;	/* but libvirt continues its job */
+	bool		 lacks_medium;
 	unsigned	 scripts;	/* runs of clusterd-guest */
+	unsigned	 looks;		/* its runs for "watch" */
 	unsigned	 shows;		/* runs of systemctl show */
 	struct unit	 units[UNITS];
 	struct file	 files[FILES];
@@ -177,6 +182,7 @@ struct farm {
 	bool		 disk_silent;
 	const struct cl_field *trouble;	/* of the volume: fs, kind, cause */
 	bool		 needs_all_votes;
+	bool		 fence_is_pending;	/* of a node without locks */
 	bool		 has_old_member;	/* gamma's reports are old */
 	bool		 disturbed;	/* this copy has had its fault */
 	unsigned	 fences;	/* that runners have requested */

@@ -413,6 +413,9 @@ cl_show(struct cl *cl, const char *what, const char *filter,
 	const struct cl_field fs[] = { { "fs", CL_F_STR, 0, "data" },
 		{ "disk_silent_us", CL_F_U64,
 		    farm.disk_silent || farm.here->disk_silent, "" } };
+	static const struct cl_field fence[] = {
+		{ "evidence", CL_F_STR, 0, "power" }, { .name = "evidence" }
+	};
 	const struct cl_field space[] = { { "lockspace", CL_F_STR, 0,
 					      SERVICE_SPACE },
 		is_blocked() ?
@@ -423,6 +426,8 @@ cl_show(struct cl *cl, const char *what, const char *filter,
 		(void)row(arg, fs, NITEMS(fs));
 	else if (strcmp(what, "lockspaces") == 0)
 		(void)row(arg, space, NITEMS(space));
+	else if (strcmp(what, "fence") == 0)
+		(void)row(arg, &fence[farm.fence_is_pending], 1);
 	else if (farm.trouble != NULL)
 		(void)row(arg, farm.trouble, 3);
 	return 0;

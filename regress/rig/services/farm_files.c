@@ -149,7 +149,7 @@ open(const char *path, int flags, ...)
 		return openat(AT_FDCWD, path, flags, mode);
 	if (strstr(path, CGROUPS) != NULL)
 		return open_group(path);
-	if (strstr(path, "/proc/") != NULL)
+	if (strstr(path, "/proc/") != NULL && strstr(path, "meminfo") == NULL)
 		return open_process(path);
 	if ((flags & O_CREAT) != 0)
 		return open_text("");

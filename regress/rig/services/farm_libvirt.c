@@ -34,6 +34,7 @@ run_qemu(struct machine *m, unsigned service)
 		    service);
 	REQUIRE(m->locks[service].persistent);
 	q->state = QEMU_RUNS;
+	q->pause = GUEST_OK;
 	q->memory = ++farm.guests[service].disk;
 }
 
@@ -158,18 +159,25 @@ await_copy(const struct qemu *q, char *out, size_t size)
 
 	for (int i = 0; i < 20 && is_copying(q) && q->copy == was; i++)
 		farm_sleep(50 * MS);
+	if (farm.here->drops_virsh)
+		return GUEST_ERROR;
 	(void)strlcpy(out, is_copying(q) ? "50" : "virsh has failed", size);
 	if (is_copying(q))
 		return GUEST_COPYING;
 	return q->copy == COPY_OK ? GUEST_OK : GUEST_ERROR;
 }
 
-/* The switch cannot be aborted. */
+/*
+ * The switch cannot be aborted, nor the job of a libvirt that has dropped virsh.
+ * COPY_OK stands for the lines in libvirt's log: guest_move.1.
+ */
 static int
 abort_copy(unsigned service)
 {
 	struct qemu *q = &farm.here->qemus[service];
 
+	if (farm.here->drops_virsh && is_copying(q))
+		return GUEST_ERROR;
 	if (q->copy == COPY_RUNS)
 		fail_copy(farm.here, service);
 	while (is_copying(q))
@@ -178,9 +186,31 @@ abort_copy(unsigned service)
 		return GUEST_OK;
 	if (q->state != QEMU_NONE && farm.here->libvirt_is_down)
 		return GUEST_ERROR;
-	if (q->state == QEMU_PAUSED)
+	if (q->state == QEMU_PAUSED && q->pause == GUEST_OK)
 		run_qemu(farm.here, service);
 	return GUEST_ABORTED;
+}
+
+/* The guest needs 1 GiB. */
+static int
+test_node(unsigned service, const char *role, char *out, size_t size)
+{
+	const enum guest_status flaw = farm.guests[service].flaw;
+	const bool is_spare = strcmp(role, "spare") == 0;
+
+	/* guest_ready.1 */
+	EACH_MACHINE(m)
+	REQUIRE(is_spare || m == farm.here || farm.disturbed ||
+	    m->qemus[service].state != QEMU_RUNS);
+	if (farm.here->libvirt_is_down)
+		return GUEST_ERROR;
+	if (flaw != GUEST_OK && !is_spare) {
+		(void)strlcpy(out, "a flaw", size);
+		return flaw;
+	}
+	(void)strlcpy(out, farm.here->lacks_medium ? "1024 no medium" : "1024",
+	    size);
+	return farm.here->lacks_medium ? GUEST_NO_MEDIUM : GUEST_OK;
 }
 
 int
@@ -190,14 +220,25 @@ libvirt_control(const char *const *words, char *out, size_t size)
 	    (unsigned)(conf_service_byname(farm.conf, words[1]) -
 		farm.conf->services);
 	const bool sends = strcmp(words[0], "send") == 0;
-	const uint64_t serial = strtoull(words[2], NULL, 10);
+	const uint64_t serial =
+	    words[2] == NULL ? 0 : strtoull(words[2], NULL, 10);
 	struct qemu *q = &farm.here->qemus[service];
 
 	(void)strlcpy(out, "libvirt does not answer", size);
+	if (strcmp(words[0], "watch") == 0) {
+		farm.here->looks++;
+		return farm.here->libvirt_is_down ? GUEST_ERROR : q->pause;
+	}
 	farm.here->scripts++;
-	if (strcmp(words[0], "ready") == 0)
-		return farm.here->libvirt_is_down;
+	if (strcmp(words[0], "test") == 0)
+		return test_node(service, words[2], out, size);
 	farm_step(words[0]);
+	if (strcmp(words[0], "resume") == 0) {
+		REQUIRE(farm.here->locks[service].mode == CL_EX);
+		if (q->state == QEMU_PAUSED)
+			run_qemu(farm.here, service);
+		return GUEST_OK;
+	}
 	if (q->serial != serial) {
 		REQUIRE(!is_copying(q));
 		q->serial = serial;

@@ -28,6 +28,9 @@ static struct machine *const alpha = &farm.machines[ALPHA];
 static struct machine *const beta = &farm.machines[BETA];
 static struct guest *const web = &farm.guests[WEB];
 
+static const struct cl_field frozen[] = { { .name = "fs", .str = "data" },
+	{ .name = "kind", .str = "frozen" }, { .name = "cause" } };
+
 static unsigned boots_max = 2, copies_max = 1;
 static struct machine *isolated;
 
@@ -85,7 +88,9 @@ isolate(struct machine *m)
 static bool
 disturb_machine(struct machine *m, unsigned number)
 {
-	const bool alpha_has_it = alpha->qemus[WEB].state == QEMU_RUNS;
+	/* A copy that cannot be aborted takes the guest from alpha. */
+	const bool alpha_has_it =
+	    alpha->qemus[WEB].state == QEMU_RUNS && !alpha->drops_virsh;
 
 	if (m == beta ? !alpha_has_it :
 			m == alpha && get_phase(ALPHA) != MOVE_SENT)
@@ -110,6 +115,10 @@ disturb_machine(struct machine *m, unsigned number)
 	case 5:
 		m->libvirt_is_down = true;
 		boots_max = m == alpha ? 1 : boots_max;
+		break;
+	case 6:
+		m->disk_silent = true;
+		boots_max = 1;
 		break;
 	default:
 		return false;
@@ -165,7 +174,7 @@ judge(void)
 	const struct service_wish wish = cluster_get_wish(WEB);
 
 	EACH_MACHINE(m)
-	m->libvirt_is_down = false;
+	m->libvirt_is_down = m->disk_silent = false;
 	if (isolated != NULL)
 		farm_power_off(isolated);
 	if (wish.verb == WISH_STOP && wish.pause == PAUSE_NONE)
@@ -229,6 +238,145 @@ CASE(lost_answer)
 	farm_end();
 }
 
+/* libvirt completes the copy after virsh has failed, and so despite the abort. */
+CASE(dropped_virsh)
+{
+	begin(WEB_ENTRY);
+	alpha->drops_virsh = true;
+	farm.disturb = disturb;
+	farm_explore(true);
+	migrate(WEB, BETA);
+	SOON(get_phase(ALPHA) == MOVE_ABORTING);
+	SOON(rests_on(WEB, BETA));
+	REQUIRE(web->boots == 1);
+	farm_end();
+}
+
+static void
+begin_long_copy(void)
+{
+	farm_run(3 * SECOND);
+	farm.copy_us = 30 * SECOND;
+	migrate(WEB, BETA);
+	SOON(alpha->qemus[WEB].copy == COPY_RUNS);
+}
+
+CASE(blocked_copy)
+{
+	begin(WEB_ENTRY);
+	begin_long_copy();
+	farm.trouble = frozen;
+	expect_failure("frozen");
+	farm.trouble = NULL;
+	for (struct machine *m = alpha; m <= beta; m++) {
+		begin_long_copy();
+		m->disk_stalls = true;
+		expect_failure("does not answer");
+		m->disk_stalls = false;
+	}
+}
+
+static bool
+has_finding(unsigned machine, enum guest_finding finding)
+{
+	return (cluster_get_report(WEB, machine).guest & finding) != 0;
+}
+
+/* libvirt saves the status, whose size differs each time. */
+static void
+pause_guest(enum guest_status cause)
+{
+	static char status[32];
+
+	alpha->qemus[WEB].state = QEMU_PAUSED;
+	alpha->qemus[WEB].pause = cause;
+	(void)strlcat(status, "x", sizeof(status));
+	files_write(alpha, "/run/libvirt/qemu/web.xml", status);
+}
+
+static void
+expect_lasting_pause(enum guest_status cause)
+{
+	pause_guest(cause);
+	farm_run(40 * SECOND);
+	REQUIRE(alpha->qemus[WEB].state == QEMU_PAUSED);
+}
+
+CASE(paused)
+{
+	begin(WEB_ENTRY);
+	pause_guest(GUEST_DOWN);
+	AWAIT(2 * SECOND, has_finding(ALPHA, GUEST_IS_DOWN));
+	expect_lasting_pause(GUEST_DOWN);
+
+	farm.trouble = frozen;
+	expect_lasting_pause(GUEST_IO_ERROR);
+	farm.trouble = NULL;
+	farm.fence_is_pending = true;
+	expect_lasting_pause(GUEST_IO_ERROR);
+	command(WEB,
+	    (struct service_wish){ .verb = WISH_STOP,
+		.pause = PAUSE_HOLD,
+		.keeper = ALPHA + 1 });
+	farm.fence_is_pending = false;
+	expect_lasting_pause(GUEST_IO_ERROR);
+	command(WEB, (struct service_wish){ .verb = WISH_START });
+	SOON(rests_on(WEB, ALPHA) && !has_finding(ALPHA, GUEST_IS_DOWN));
+
+	/* The source waits in PR, and the model refuses a resume then. */
+	farm.machines[GAMMA].locks[WEB].queues = true;
+	migrate(WEB, BETA);
+	SOON(alpha->locks[WEB].mode == CL_PR);
+	pause_guest(GUEST_IO_ERROR);
+	expect_failure("has not got the lock");
+
+	isolate(alpha);
+	expect_lasting_pause(GUEST_IO_ERROR);
+}
+
+CASE(record)
+{
+	begin(WEB_ENTRY);
+	web->flaw = GUEST_OUTDATED;
+	files_write(alpha, "/run/clusterd/guests/web/disks", "live=overlay");
+	files_write(alpha, "/run/clusterd/guests/web/unwritten", "no space");
+	AWAIT(2 * SECOND, has_finding(ALPHA, GUEST_IS_OUTDATED));
+	REQUIRE(!has_finding(ALPHA, GUEST_IS_UNRECORDED));
+	AWAIT(5 * SECOND, has_finding(ALPHA, GUEST_IS_UNRECORDED));
+	migrate(WEB, BETA);
+	expect_failure("a flaw");
+
+	web->flaw = GUEST_OK;
+	files_write(alpha, "/run/clusterd/guests/web/unwritten", "");
+	SOON(cluster_get_report(WEB, BETA).obstacle[0] == '\0');
+	REQUIRE(cluster_get_report(WEB, ALPHA).guest == GUEST_KEEPS_RECORD);
+	migrate(WEB, BETA);
+	SOON(rests_on(WEB, BETA));
+}
+
+/* A doubt orders the spares, but bars neither a failover nor a cold move. */
+CASE(doubts)
+{
+	begin(WEB_ENTRY);
+	files_write(beta, "/proc/meminfo",
+	    "MemTotal: 9999999 kB\nMemFree: 900000 kB\n");
+	farm.machines[GAMMA].lacks_medium = true;
+	AWAIT(2 * SECOND, has_finding(BETA, GUEST_LACKS_MEMORY));
+	AWAIT(MINUTE, has_finding(GAMMA, GUEST_LACKS_MEDIUM));
+	migrate(WEB, GAMMA);
+	expect_failure("no medium");
+	farm_power_off(alpha);
+	SOON(rests_on(WEB, GAMMA));
+	command(WEB,
+	    (struct service_wish){ .verb = WISH_MOVE, .node = BETA + 1 });
+	SOON(rests_on(WEB, BETA) && !has_finding(BETA, GUEST_HAS_DOUBT));
+	command(WEB,
+	    (struct service_wish){ .verb = WISH_MOVE, .node = GAMMA + 1 });
+	SOON(rests_on(WEB, GAMMA));
+	farm_power_off(&farm.machines[GAMMA]);
+	SOON(rests_on(WEB, BETA));
+}
+
 CASE(failures)
 {
 	begin("web: {" KEYS "nodes: [alpha, beta], migrate_timeout: 3s}");
@@ -258,9 +406,6 @@ CASE(failures)
 
 CASE(blocked)
 {
-	static const struct cl_field frozen[] = { { .name = "fs",
-						      .str = "data" },
-		{ .name = "kind", .str = "frozen" }, { .name = "cause" } };
 	struct lock *third = &farm.machines[GAMMA].locks[WEB];
 
 	begin(WEB_ENTRY);
@@ -408,6 +553,11 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, migration);
 	ATF_TP_ADD_TC(tp, lost_answer);
+	ATF_TP_ADD_TC(tp, dropped_virsh);
+	ATF_TP_ADD_TC(tp, blocked_copy);
+	ATF_TP_ADD_TC(tp, paused);
+	ATF_TP_ADD_TC(tp, record);
+	ATF_TP_ADD_TC(tp, doubts);
 	ATF_TP_ADD_TC(tp, failures);
 	ATF_TP_ADD_TC(tp, blocked);
 	ATF_TP_ADD_TC(tp, late_target);

@@ -92,9 +92,9 @@ ATF_TC_BODY(guests, tc)
 	farm_run(3 * SECOND);
 	for (unsigned i = 0; i < SERVICES; i++)
 		REQUIRE(cluster_get_report(i, ALPHA).obstacle[0] != '\0');
-	alpha->scripts = 0;
+	alpha->scripts = alpha->looks = 0;
 	farm_run(MINUTE);
-	REQUIRE(alpha->scripts <= 30);
+	REQUIRE(alpha->scripts <= 30 && alpha->looks <= 30);
 }
 
 ATF_TP_ADD_TCS(tp)

@@ -542,6 +542,32 @@ ATF_TC_BODY(guest_in_flight, tc)
 	ATF_CHECK_EQ(0, send_command("node-standby-vacant", "m2"));
 }
 
+ATF_TC_WITHOUT_HEAD(guest_findings);
+ATF_TC_BODY(guest_findings, tc)
+{
+	struct service_report *holder = &models[0].report;
+	struct service_report *spare = &models[1].report;
+
+	has_guest = true;
+	begin();
+	(void)strlcpy(holder->detail, "a cause", SERVICE_TEXT);
+	holder->guest = GUEST_KEEPS_RECORD | GUEST_IS_DOWN;
+	expect_health("SERVICE_DOWN", "on m0, a cause");
+	expect("why service db", EX_DONE, "it is down: on m0, a cause");
+	holder->guest = GUEST_KEEPS_RECORD | GUEST_IS_UNRECORDED;
+	expect_health("SERVICE_UNPROVEN", "record of its disks: a cause");
+	holder->detail[0] = '\0';
+	holder->guest = GUEST_KEEPS_RECORD | GUEST_IS_OUTDATED;
+	expect_health("SERVICE_UNPROVEN", "m2 runs 0.5.0");
+
+	holder->guest = models[2].report.guest = GUEST_KEEPS_RECORD;
+	spare->guest = GUEST_KEEPS_RECORD | GUEST_HAS_DOUBT;
+	(void)strlcpy(spare->detail, "no memory", SERVICE_TEXT);
+	expect_health("SERVICE_UNREADY", "m1 ranks last: no memory");
+	expect("why service db", EX_DONE, "it ranks last: no memory");
+	expect("node m0 standby", EX_DONE, "running on m2");
+}
+
 ATF_TC_WITHOUT_HEAD(guest_beside_old);
 ATF_TC_BODY(guest_beside_old, tc)
 {
@@ -558,6 +584,7 @@ ATF_TC_BODY(guest_beside_old, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, guest_beside_old);
+	ATF_TP_ADD_TC(tp, guest_findings);
 	ATF_TP_ADD_TC(tp, guest_moves);
 	ATF_TP_ADD_TC(tp, guest_in_flight);
 	ATF_TP_ADD_TC(tp, full_store);

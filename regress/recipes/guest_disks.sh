@@ -1,0 +1,149 @@
+#!/bin/sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# A guest meets a move and a power loss at each step of libvirt's two kinds of
+# backup.  It never boots from a disk that it has left.
+# shellcheck disable=SC2016 # scripts for the nodes
+
+# shellcheck source=/dev/null
+. "${0%/*}/common.sh"
+# shellcheck source=/dev/null
+. "${0%/*}/hypervisors.sh"
+# shellcheck source=/dev/null
+. "${0%/*}/guest_cases.sh"
+
+FORMAT=qcow2
+
+move_to() {
+	has_spares web
+	must gamma "clustershell service web move $1"
+	has_booted 0
+	[ "$holder" = "$1" ] || fail "the guest runs on $holder"
+}
+
+# lose_holder [IMAGE]: with an image, the guest must wait until its XML names that.
+lose_holder() {
+	read_disk gamma web
+	reached=$ticks lost=$holder
+	cut_power "$lost"
+	if [ $# -gt 0 ]; then
+		reports 'SERVICE_(DOWN|FAILED).*the guest has'
+		must gamma '! pgrep qemu-system'
+		name_image "$1"
+		soon gamma 'clustershell service web start'
+	fi
+	soon gamma "clustershell service web | grep running | grep -v $lost"
+	booted=$((booted + 1))
+	has_booted 0
+	[ "$ticks" -gt "$reached" ] || fail "the counter has fallen from $reached to $ticks"
+	power_on "$lost"
+	move_to alpha
+}
+
+try_backup() {
+	back_up $G/copy
+	move_to beta
+	back_up /var/tmp/copy
+	# This kind of job lasts until its client ends it.
+	must beta "echo \"<domainbackup mode='pull'><server transport='unix' socket='/tmp/nbd'/>
+	    </domainbackup>\" | virsh backup-begin web /dev/stdin"
+	has_spares web
+	refused gamma 'clustershell service web move alpha' backup
+	must beta 'virsh domjobinfo web | grep Backup'
+	lose_holder
+	back_up $G/copy
+
+	# An edit of the XML alone restores the copy.
+	must gamma 'clustershell service web stop'
+	name_image copy
+	must gamma 'clustershell service web start'
+	IMAGE=copy
+	has_booted 1
+	must gamma "clustershell service web stop && cp $G/copy $G/disk"
+	name_image disk
+	IMAGE=disk
+}
+
+try_snapshot() {
+	take_snapshot
+	reports 'SERVICE_NO_FAILOVER.*written to .*/top'
+	soon gamma 'clustershell why service web | grep "beta.*written to"'
+	refused gamma 'clustershell service web move beta' 'written to'
+	base=$(on gamma "cksum $G/disk")
+	lose_holder top
+	[ "$base" = "$(on gamma "cksum $G/disk")" ] || fail "the base has changed"
+
+	step "a commit that has not pivoted"
+	must alpha "chown --reference=$G/top $G/disk && virsh blockcommit web vda --active --wait"
+	has_spares web
+	refused gamma 'clustershell service web move beta' 'block job'
+	lose_holder
+
+	step "after the pivot"
+	commit_snapshot
+	reports 'SERVICE_NO_FAILOVER.*written to .*/disk'
+	lose_holder disk
+	is_healthy
+}
+
+# libvirt labels an overlay, and so takes it away when either qemu ends.
+try_moved_overlay() {
+	take_snapshot
+	name_image top
+	is_healthy
+	has_spares web
+	begin_copy
+	must gamma 'clustershell service web start'
+	move_ends 1
+	has_stayed
+	move_to beta
+	commit_snapshot
+	reports 'SERVICE_NO_FAILOVER.*has left .*/top'
+	name_image disk
+	move_to alpha
+	take_snapshot
+	commit_snapshot
+	is_healthy
+	move_to beta
+	lose_holder
+}
+
+try_pivot_and_stop() {
+	must alpha "virsh blockcopy web vda $G/new --wait --pivot && clustershell service web stop"
+	refused gamma 'clustershell service web start' 'written to'
+	must gamma "mv $G/new $G/disk && rm $XML.disks"
+	soon gamma 'clustershell service web start'
+	has_booted 1
+}
+
+try_unwritten() {
+	has_record disk
+	must alpha "chattr +i $XML.disks && rm -f $G/top &&
+	    virsh snapshot-create-as web --disk-only --no-metadata --diskspec vda,file=$G/top"
+	reports 'SERVICE_UNPROVEN.*not written the record'
+	must alpha "chattr -i $XML.disks"
+	has_record top
+	commit_snapshot
+	is_healthy
+}
+
+# The header of an image names its base, so root must not give that file away.
+try_linked_clone() {
+	must gamma "clustershell service web stop && install -m 644 $G/disk $G/base &&
+	    qemu-img create -f qcow2 -F qcow2 -b $G/base $G/disk && clustershell service web start"
+	booted=$((booted + 1))
+	move_to alpha
+	take_snapshot
+	name_image top
+	is_healthy
+	move_to beta
+	commit_snapshot
+	name_image disk
+	must gamma "stat -c %U $G/base | grep -x root"
+}
+
+up_hypervisors
+start_cluster
+add_guests web
+run_cases
