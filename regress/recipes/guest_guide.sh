@@ -25,7 +25,8 @@ type_in install
 example
 example
 take definition
-cut -d ' ' -f 2- "$D/definition" | grep -vxFf "$SRC/README.md" && fail "README has other commands"
+cut -d ' ' -f 2- "$D/definition" | tr -s ' ' | grep -vxFf "$SRC/README.md" &&
+    fail "README has other commands"
 type_in definition
 take entry
 must alpha "cat $D/entry >>/etc/cluster/cluster.yaml"
