@@ -15,7 +15,10 @@
  *     area of an rgrp before it is followed or handed out;
  * B3  indirect blocks are read ahead in batches.  A batch skips invalid pointers
  *     and reports nothing.  A walk requests each block ahead only once, because
- *     a full cache may drop the block before its use.
+ *     a full cache may drop the block before its use;
+ * B4  sole holders of a glock would read their leaves one after the other.  So
+ *     each miss reads siblings ahead, in proportion to those already cached, if
+ *     all leaves of the file fit into a quarter of the cache.
  */
 
 #include <errno.h>
@@ -28,7 +31,9 @@
 
 enum {
 	AHEAD_MAX = 128, /* B3: indirect blocks in a batch */
-	AHEAD_GROWTH = 4
+	AHEAD_GROWTH = 4,
+	SIBLINGS_MIN =
+	    4 /* B4: fewer writes under one grant read nothing ahead */
 };
 
 unsigned
@@ -226,6 +231,35 @@ leaves_ahead(struct ginode *ip, const struct bh *bh, unsigned level,
 		(void)bmap_ahead(ip, bh, level, idx, idx + n * AHEAD_GROWTH);
 }
 
+/* B4 */
+static void
+read_siblings(struct ginode *ip, const struct bh *bh, unsigned level,
+    unsigned idx)
+{
+	const struct gholder *gh = TAILQ_FIRST(&ip->gl->holders);
+	const struct gfs *fs = ip->fs;
+	const unsigned n = bmap_nptrs(fs, level);
+	unsigned cached = 0, left;
+
+	if (gh == NULL || gh->state != GLS_EX ||
+	    (gh->flags & GLF_BESIDE) != 0 || child_cached(bh, level, idx) ||
+	    (ip->size >> fs->bshift) / fs->inptrs > fs->cache->maxbufs / 4)
+		return;
+	for (unsigned i = 0; i < n; i++)
+		cached += child_cached(bh, level, i);
+	if (cached < SIBLINGS_MIN)
+		return;
+	left = MIN(cached * AHEAD_GROWTH, (unsigned)AHEAD_MAX);
+	for (unsigned i = idx; i < idx + n && left > 0; i++) {
+		uint64_t ptr = od_get64(bh->data + bmap_ptr_off(level, i % n));
+
+		if (ptr_ok(ip, ptr, 1) && !child_cached(bh, level, i % n)) {
+			cache_readahead(ip->gl, ptr, 1, 0);
+			left--;
+		}
+	}
+}
+
 static int
 map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 {
@@ -264,6 +298,8 @@ map(struct ginode *ip, uint64_t lblk, uint64_t maxlen, struct extent *ext)
 			break;
 		if (level + 2 == mp.height && mp.idx[level + 1] == 0)
 			leaves_ahead(ip, bh, level, mp.idx[level]);
+		else if (level + 2 == mp.height)
+			read_siblings(ip, bh, level, mp.idx[level]);
 		error = cache_read_meta(ip->gl, ptr, GFS2_METATYPE_IN, &next);
 		if (error != 0)
 			break;

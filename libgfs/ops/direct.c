@@ -31,6 +31,8 @@
  *     gfs_await_direct(), and attributes are invalidated again.
  * direct.10  Without FUA, a synchronous write waits up to GATHER_US while
  *     others are at the device.  The last of them flushes for all.
+ * direct.11  A write that begins in dirty zeroes, as after a short fallocate(2),
+ *     uses the cache.  So both reach the device in one request, not in turn.
  */
 
 #include <errno.h>
@@ -83,6 +85,22 @@ is_overwrite(const struct ginode *ip, const struct gfs_write *w)
 	return has_plain_blocks(ip) && (ip->diskflags & flags) == 0 &&
 	    (ip->mode & (S_ISUID | S_ISGID)) == 0 && !ip->ea.caps &&
 	    w->off < ip->size && w->len <= ip->size - w->off;
+}
+
+/* direct.11.  A single dirty buffer is mostly the dinode (F5 of file.c). */
+static bool
+begins_in_dirty_zeroes(struct ginode *ip, uint64_t off)
+{
+	const struct gfs *fs = ip->fs;
+	const struct bh *bh;
+	struct extent ext;
+
+	if (ip->gl->ndirty <= 1 ||
+	    bmap_map(ip, off >> fs->bshift, 1, false, &ext) != 0)
+		return false;
+	bh = cache_find(fs->cache, ext.blkno);
+	return bh != NULL && (bh->flags & BH_DIRTY) != 0 && bh->data[0] == 0 &&
+	    memcmp(bh->data, bh->data + 1, fs->bsize - 1) == 0;
 }
 
 static bool
@@ -317,6 +335,7 @@ direct_write(struct ginode *ip, const struct gfs_write *w)
 	    IO_WRITE;
 	struct plan p = { .run = NULL };
 	struct gholder gh;
+	bool in_place;
 	int error;
 
 	if (w->append || fs->opts.sync || !whole_sectors(fs, w->len, w->off) ||
@@ -327,13 +346,14 @@ direct_write(struct ginode *ip, const struct gfs_write *w)
 		return error;
 	ip->direct_writers++;
 	error = inode_lock(ip, GLS_EX, GLF_BESIDE, &gh); /* direct.2 */
+	in_place = error == 0 && is_overwrite(ip, w) &&
+	    !begins_in_dirty_zeroes(ip, w->off);
 	if (error == 0)
-		error = is_overwrite(ip, w) ?
-		    plan_make(ip, op, w->len, w->off, &p) :
-		    EAGAIN;
+		error =
+		    in_place ? plan_make(ip, op, w->len, w->off, &p) : EAGAIN;
 	if (error == 0)
 		error = write_planned(ip, op, w, &p);
-	else if (error == EAGAIN && gh.granted && is_overwrite(ip, w))
+	else if (error == EAGAIN && in_place)
 		error = write_holes(ip, op, w);
 	glock_release(&gh); /* direct.3 */
 	ip->direct_writers--;

@@ -843,6 +843,34 @@ ATF_TC_BODY(geometries, tc)
 	}
 }
 
+/* direct.11: qcow2 zeroes each new cluster, and then writes a part of it. */
+static void
+zeroed_cluster_body(void)
+{
+	const size_t cluster = 16 * BLOCK, at = cluster + BLOCK + SECTOR;
+	struct ginode *ip = image("f", cluster);
+
+	ATF_REQUIRE_EQ(0,
+	    gfs_fallocate(ip, FALLOC_FL_ZERO_RANGE, cluster, cluster));
+	ATF_REQUIRE_EQ(0, put(ip, DIRECT, at, BLOCK, 2));
+	expect_requests(0, 1, 0, 0);
+	ATF_REQUIRE_EQ(0, ip->gl->ndirty);
+	ATF_REQUIRE_EQ(0, put(ip, DIRECT, cluster, BLOCK, 0));
+	ATF_REQUIRE_EQ(1, disk.in_place);
+	ATF_REQUIRE_EQ(0,
+	    gfs_fallocate(ip, FALLOC_FL_ZERO_RANGE, 2 * cluster, cluster));
+	ATF_REQUIRE_EQ(0, put(ip, DSYNC, at + cluster, BLOCK, 2));
+	ip = after_crash(ip, NULL, "f");
+	for (size_t off = 0; off <= cluster; off += cluster) {
+		expect(ip, DIRECT, off + cluster, at - cluster, 0);
+		expect(ip, DIRECT, off + at, BLOCK, 2);
+		expect(ip, DIRECT, off + at + BLOCK, 2 * cluster - at - BLOCK,
+		    0);
+	}
+	gfs_iput(ip);
+}
+CASE(zeroed_cluster)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, counts);
@@ -865,5 +893,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, extents_freed);
 	ATF_TP_ADD_TC(tp, extents_limit);
 	ATF_TP_ADD_TC(tp, geometries);
+	ATF_TP_ADD_TC(tp, zeroed_cluster);
 	return atf_no_error();
 }
