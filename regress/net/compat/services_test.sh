@@ -6,26 +6,35 @@
 # Proves on whole machines that this version takes over the services of the fifth
 # to seventh release.  It reads the keys clusterd.service/, the held files, the record
 # .services and the wishes service.NAME.  Each step leaves it only one source.
-# Also proves a failover in both directions between the two versions.
+# Also proves a failover in both directions between the two versions, and that a guest
+# of the seventh release survives the upgrade.
 
 SRC=@SRC@
 O=@O@
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/service_lab.sh"
+# shellcheck source=/dev/null
+. "$SRC/regress/rig/net/sshd.sh"
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
 WEB=10.99.1.51
 
-# start_release RELEASE [ENTRY...]: db is moved to beta, web runs there, idle is
-# stopped, and broken has failed there.
-start_release() {
+# up_release RELEASE LAB OPTION...: start_cluster will install that release.
+up_release() {
 	old "$1"
-	up_service_lab "$1" -n 2 --fencing manual
 	shift
+	up_service_lab "$@" -n 2
 	mv "$D/root.d" "$D/new.d"
 	atf_check -o ignore env -u MAKEFLAGS make -s -C "$OLDSRC" -o product O=build install \
 	    DESTDIR="$D/root.d" prefix=/usr
+}
+
+# start_release RELEASE [ENTRY...]: db is moved to beta, web runs there, idle is
+# stopped, and broken has failed there.
+start_release() {
+	up_release "$1" "$1" --fencing manual
+	shift
 	for name in db db-helper web idle kept; do
 		add_server $name 'exec sleep 999'
 	done
@@ -175,7 +184,99 @@ seventh_head() { needs 900 make systemctl; }
 seventh_body() { take_over seventh; }
 seventh_cleanup() { cleanup; }
 
+# A script stands in for libvirt.  Its migration waits while D/slow exists.
+add_libvirt() {
+	sed "s|@RECORDS@|$D|" "$SRC/regress/lab/admin_virsh" >"$D/virsh"
+	cat >"$D/root.d/usr/bin/virsh" <<-EOF
+	#!/bin/sh
+	while [ "\$4" = migrate ] && [ -e $D/slow ]; do sleep 0.2; done
+	exec $D/virsh "\$@"
+	EOF
+	chmod 755 "$D/virsh" "$D/root.d/usr/bin/virsh"
+	add_unit systemd-machined.service '[Service]' ExecStart=true
+	add_sshd "$D/root.d"
+	echo cpu >"$D/controllers"
+	echo '<domain><name>vm</name><uuid>00000000-0000-4000-8000-000000000001</uuid></domain>' \
+	    >"$D/vm.xml"
+}
+
+# start_guest RELEASE: vm and the unit app run on beta.
+start_guest() {
+	up_release "$1" "guest-$1"
+	grep -q two_node "$D/cluster.yaml" || echo 'quorum: {two_node: true}' >>"$D/cluster.yaml"
+	add_libvirt
+	add_unit app.service '[Unit]' RequiresMountsFor=/srv/data '[Service]' 'ExecStart=sleep 9999'
+	start_cluster
+	start_sshd alpha beta
+	must alpha 'sed -i s/^10.0.0/10.99.0/ /etc/hosts'
+	must beta "echo 10.99.0.1 alpha >>/etc/hosts && cp $D/known_hosts /root/.ssh &&
+	    cp -p $D/login /root/.ssh/id_ed25519"
+	must_all "cd /sys/fs/cgroup && clustershell wait fs data 120 &&
+	    { grep -q . cgroup.controllers || mount --bind $D/controllers cgroup.controllers; }"
+	must beta "install -m 644 $D/vm.xml /srv/data && echo 0 >/srv/data/vm.disk && systemctl start app"
+	set_services beta 'vm: {guest: /srv/data/vm.xml, volumes: [data], nodes: [beta, alpha]}'
+	must beta 'clustershell -c "reload; service vm start; service vm move beta"'
+	has_guest beta alpha
+}
+
+# has_guest NODE SPARE: vm writes there, and has booted only once.
+has_guest() {
+	shows "$1" vm ".state == \"running\" and .node == \"$1\" and .spares == \"$2\""
+	soon "$2" '! systemctl is-active qemu'
+	: >"$D/vm.served"
+	soon "$1" "test -s $D/vm.served"
+	atf_check cat "$D/twice"
+	atf_check_equal 1 "$(wc -l <"$D/vm.boots")"
+}
+
+# A failed migration ends the release's own upgrade, which leaves its record.
+leave_record() {
+	must_all 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
+	must beta ': >/run/lose-answer'
+	must alpha '! clustershell --yes cluster upgrade'
+	must beta 'cd /etc/cluster && grep -x unit=app.service upgrading && grep -x guest=vm upgrading'
+	has_guest beta alpha
+}
+
+# Our clusterd-guest ends the release's migration by guests/NAME/ and by move=.
+install_during_migration() {
+	: >"$D/slow"
+	on beta 'clustershell service vm move alpha' &
+	mover=$!
+	soon beta 'pgrep -f "[v]irsh .* migrate"'
+	install_new alpha
+	install_new beta
+	rm "$D/slow"
+	wait $mover || give_up beta 'service vm move alpha' failed
+	has_guest alpha beta
+}
+
+atf_test_case guest_seventh cleanup
+guest_seventh_head() { needs 900 make systemctl; }
+guest_seventh_body() {
+	ON_SECONDS=600
+	start_guest seventh
+	leave_record
+	install_during_migration
+	# Our script reads the release's NAME.guest.
+	must alpha 'clustershell service vm move beta'
+	has_guest beta alpha
+	# beta goes first, so the guest returns from an old runner to a new one.
+	must alpha 'clustershell --yes cluster upgrade'
+	has_guest beta alpha
+	# The release's shell writes .vacate/ID and the tail of the wish.
+	cp "$OLD/bin/clustershell" "$D"
+	must beta "systemctl is-active app && systemctl stop app &&
+	    $D/clustershell node beta standby && ! systemctl is-active qemu &&
+	    clustershell node beta resume --return"
+	has_guest beta alpha
+	must beta 'test ! -e /etc/cluster/upgrading'
+	must alpha '! clustershell nodes | grep -F 0.5.0'
+}
+guest_seventh_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case guest_seventh
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
