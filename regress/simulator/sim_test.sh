@@ -12,7 +12,7 @@ SIM=$O/regress/sim
 remaining=
 
 # seeds FIRST COUNT OPTION...: these runs pass.  A case runs the first fifth of
-# them, and the case remaining_seeds runs the others.
+# them, and the cases remaining_seeds_N run the others.
 seeds() {
 	first=$1 count=$((($2 + 4) / 5))
 	[ -z "$remaining" ] || first=$(($1 + count)) count=$(($2 - count))
@@ -323,12 +323,12 @@ runs_are_full_body() {
 	done
 }
 
-atf_test_case remaining_seeds
-remaining_seeds_head() { atf_set timeout 1800; }
-remaining_seeds_body() {
+# remaining_seeds SLICE: those of every fourth case.
+remaining_seeds() {
 	remaining=yes
 	sweeps=$(awk -F '_body' '/^[a-z_]*_body/ { name = $1 }
-	    /^\t*seeds [0-9]/ { print name }' "$SRC/regress/simulator/sim_test.sh" | uniq)
+	    /^\t*seeds [0-9]/ { print name }' "$SRC/regress/simulator/sim_test.sh" |
+	    uniq | sed -n "$1~4p")
 	[ -n "$sweeps" ] || atf_fail "no case calls seeds"
 	for sweep in $sweeps; do
 		"${sweep}_body"
@@ -336,7 +336,12 @@ remaining_seeds_body() {
 }
 
 atf_init_test_cases() {
-	atf_add_test_case remaining_seeds
+	for slice in 1 2 3 4; do
+		atf_test_case remaining_seeds_$slice
+		eval "remaining_seeds_${slice}_head() { atf_set timeout 1800; }
+		    remaining_seeds_${slice}_body() { remaining_seeds $slice; }"
+		atf_add_test_case remaining_seeds_$slice
+	done
 	atf_add_test_case random_seeds
 	atf_add_test_case each_profile
 	atf_add_test_case any_configuration
