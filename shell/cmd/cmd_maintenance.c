@@ -13,13 +13,13 @@
 
 #include "ipc/reason.h"
 #include "ipc/standby.h"
-#include "shell/ui/shell.h"
+#include "cmd_service.h"
 
 enum {
 	ASK_MS = 15000,
 	DRAIN_POLL_MS = 300,
 	SETTLE_S = 120,
-	TEXT = 512
+	EX_SURVEY_AGAIN = 108 /* work.1 of clusterd-setup */
 };
 
 static bool
@@ -240,6 +240,20 @@ send_change(struct shell *sh, const struct command *cmd, const char *name,
 	return cl_command(sh->cl, name, cmd->arg, text, TEXT, ASK_MS);
 }
 
+/* With --surveyed, --force means that units outside the services stop too. */
+static int
+await_thaw(struct shell *sh, const struct command *cmd)
+{
+	const bool surveyed = cmd_is(cmd, "node-surveyed");
+	bool waited = false;
+	int ex = EX_DONE;
+
+	if (surveyed || !cmd->force)
+		ex = services_await_thaw(sh, cmd->arg, cmd->force ? NULL : "",
+		    &waited);
+	return ex == EX_DONE && surveyed && waited ? EX_SURVEY_AGAIN : ex;
+}
+
 /* Migrations take minutes, so the checks are repeated after them. */
 static int
 prepare_standby(struct shell *sh, const struct command *cmd,
@@ -252,7 +266,10 @@ prepare_standby(struct shell *sh, const struct command *cmd,
 	    (ex = guests_vacate(sh, cmd->arg, guests)) != EX_DONE ||
 	    guests->moved == 0)
 		return ex;
-	ex = services_check_standby(sh, services, NULL);
+	if (cmd_is(cmd, "node-surveyed"))
+		return EX_SURVEY_AGAIN;
+	if ((ex = await_thaw(sh, cmd)) == EX_DONE)
+		ex = services_check_standby(sh, services, NULL);
 	return ex != EX_DONE ? ex :
 			       check_standby(sh, cmd, quorum, programs, false);
 }
@@ -270,7 +287,7 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 	int ex = EX_DONE, error;
 
 	services.force |= cmd_is(cmd, "node-surveyed");
-	if (enters &&
+	if (enters && (ex = await_thaw(sh, cmd)) == EX_DONE &&
 	    (ex = services_check_standby(sh, &services, held)) == EX_DONE)
 		ex = prepare_standby(sh, cmd, &services, guests, quorum,
 		    programs);

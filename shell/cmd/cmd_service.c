@@ -465,6 +465,18 @@ carry_out_wish(struct shell *sh, const struct command *cmd,
 	return ex;
 }
 
+/* Call it before a command stops the service; it renews the answer. */
+static int
+await_thaw(struct shell *sh, const struct command *cmd, struct answer *a)
+{
+	bool waited = false;
+	int ex = EX_DONE;
+
+	if (!is(a, "node", "") && !is(a, "node", cmd->node))
+		ex = services_await_thaw(sh, get(a, "node"), cmd->arg, &waited);
+	return ex == EX_DONE && waited ? ask_row(sh, cmd->arg, NULL, a) : ex;
+}
+
 int
 cmd_service(struct shell *sh, const struct command *cmd)
 {
@@ -481,6 +493,9 @@ cmd_service(struct shell *sh, const struct command *cmd)
 
 	if (ex == EX_DONE && is(&a, "state", "unknown"))
 		return shell_cl_error(sh, ENONET, "");
+	if (ex == EX_DONE && wish.verb != WISH_START && !holds &&
+	    !(migrates && is_serving(&a)))
+		ex = await_thaw(sh, cmd, &a);
 	if (ex == EX_DONE && wish.verb == WISH_MOVE)
 		ex = check_move(sh, cmd, &a, &wish.node);
 	if (ex == EX_DONE && migrates)
@@ -601,7 +616,7 @@ services_await_standby(struct shell *sh, const struct table *held,
 	return EX_DONE;
 }
 
-static bool
+bool
 is_listed(const char *list, const char *name)
 {
 	size_t len;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The parts of cmd_service.c that cmd_guest.c uses too. */
+/* The parts of cmd_service.c that other files use too. */
 
 #ifndef CMD_SERVICE_H
 #define CMD_SERVICE_H
@@ -74,6 +74,17 @@ int	 check_move(struct shell *, const struct command *, struct answer *,
 /* Writes the wish, and waits for its outcome; the answer is the service's. */
 int	 carry_out_wish(struct shell *, const struct command *,
 	    struct service_wish *, struct answer *);
+
+/* Is the name in that list, which commas separate? */
+bool	 is_listed(const char *list, const char *name);
+
+/* service_thaw.c */
+/*
+ * Waits while the service has a frozen volume on that node, and then sets
+ * waited.  The service "" means all of the node's, and NULL each volume.
+ */
+int	 services_await_thaw(struct shell *, const char *node,
+	    const char *service, bool *waited);
 
 /* cmd_guest.c */
 /* Waits while a guest starts or stops, and also for a migration if asked. */

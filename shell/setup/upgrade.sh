@@ -9,7 +9,7 @@
 #            force.  A stopped one takes the members' file when it joins.
 # upgrade.2  From before its standby until it works again, a node has the file
 #            UPGRADING, with its record: the facts "had", "known", "unit",
-#            "guest" and "parked".
+#            "rests", "guest" and "parked".
 #            A second run finishes that node first, and judges it by that record,
 #            unless the installed version has changed since.
 
@@ -68,13 +68,35 @@ list_losses() {
 	look_up "$tmp/record" had | grep -vxFf "$tmp/has"
 }
 
-# A unit may also have finished its work, or have been stopped.
+# Prints each unit of the record, with its run, "rests", "starts" or "down".
+list_runs() {
+	for unit in $(look_up "$tmp/record" unit | sort -u); do
+		read_unit "$unit"
+		run=down
+		! is_active || run=$(property InvocationID)
+		case $(property ActiveState),$(property NRestarts),$(property Job) in
+		activating,0,?*) run=starts ;;
+		inactive,*,) ! may_rest "$unit" || run=rests ;;
+		esac
+		say "$unit $run"
+	done
+}
+
+# may_rest UNIT: the instance for one connection no longer names its socket.
+may_rest() {
+	grep -qxF "rests=$1" "$tmp/record" || return
+	! has_trigger socket ||
+	    systemctl -q is-active -- $(property TriggeredBy | unquote)
+}
+
+# work.3
 list_failed_units() {
-	for unit in $(look_up "$tmp/record" unit); do
-		! systemctl -q is-failed -- "$unit" &&
-		    ! systemctl list-jobs --no-legend -- "$unit" | grep -q waiting ||
-		    say "$unit"
-	done | grep .
+	grep -q ^unit= "$tmp/record" || return
+	list_runs >"$tmp/runs"
+	grep -Ev ' (down|starts)$' "$tmp/runs" >"$tmp/up"
+	sleep $WATCH
+	list_runs >"$tmp/runs"
+	grep -vxFf "$tmp/up" "$tmp/runs" | cut -d ' ' -f 1 | grep .
 }
 
 list_new_errors() {
@@ -83,10 +105,12 @@ list_new_errors() {
 }
 
 # await_none FUNCTION SECONDS TEXT: exits unless the function's list becomes empty.
-# The start of a service has its own limit, start_timeout.
+# The start of a service has its own limit, and so has the first of a unit.
 await_none() {
 	_end=$(($(date +%s) + $2))
 	while read_node && "$1" >"$tmp/list"; do
+		! grep -qs ' starts$' "$tmp/runs" ||
+		    [ $_end -gt $(($(date +%s) + 4 * WATCH)) ] || _end=$(($(date +%s) + 4 * WATCH))
 		[ "$(date +%s)" -lt $_end ] ||
 		    grep -qx 'service\.[^=]*\.state=starting' "$tmp/state" ||
 		    die "$3
@@ -134,7 +158,7 @@ list_pending() {
 	begun='' parked='' pending=''
 	for h in $(without "$me" "$nodes") $me; do
 		on "$h" inspect
-		{ say "begun=@VERSION@" && grep -E '^(parked|had|known|unit|guest)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
+		{ say "begun=@VERSION@" && grep -E '^(parked|had|known|unit|rests|guest)=' "$tmp/answer.$h"; } >"$tmp/record.$h"
 		if has "$h" begun; then
 			begun="$h $begun"
 		elif has "$h" stopped; then
@@ -218,14 +242,16 @@ move_lock() {
 	die "$name is the only member, so its restart would stop the cluster: see \"clustershell health\""
 }
 
+record_work() { grep -E '^(unit|rests|guest)=' "$tmp/survey.$1" >>"$tmp/record.$1" || :; }
 has_guests() { grep -q ^guest= "$tmp/record.$1"; }
 
 enter_standby() {
 	[ "$(state "node.$name.standby")" != member ] || return 0
 	progress "Putting $name in standby"
-	vacate "$1" "$name" && return
+	vacate "$1" "$name" && record_work "$1" && return
+	case $? in 75 | 107) ;; *) exit 1 ;; esac
 	# A refusal has changed nothing, unless guests have migrated before it.
-	[ $? != 107 ] || has "$1" begun || has_guests "$1" ||
+	has "$1" begun || has_guests "$1" ||
 	    { on "$1" forget && unfinished=$continues; }
 	exit 1
 }
@@ -244,7 +270,7 @@ check_turn() {
 	has "$1" begun || [ "$(fact "$1" parked | wc -l)" = \
 	    "$(state "node.$name.standby" | grep -cvx -e '' -e leaving)" ] ||
 	    die "an operator has changed the standby of $name since the plan"
-	grep -E '^(unit|guest)=' "$tmp/survey.$1" >>"$tmp/record.$1" || :
+	record_work "$1"
 }
 
 # A node that works with its old daemon again needs no record.

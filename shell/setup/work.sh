@@ -7,22 +7,41 @@
 #
 # work.1  A node is surveyed before the plan, and again before its standby.  The
 #         standby ends only services, movable jobs, and units that systemd stops
-#         before the unmount.
+#         before the unmount.  A wait for a thaw or a migration voids the survey.
 # work.2  A command that fails ends the standby that it has begun, if a service
 #         of that node runs nowhere.
+# work.3  Only a unit that is up may stop, and it must be up again afterwards.
+#         UNITS in clusterd-services(7) has that rule.
 
 # The host that this run has put in standby, and the services that ran there.
 vacated='' displaced='' down=''
 WATCH=5 # seconds
+SURVEY_AGAIN=108 # a status of `cluster drain`
 
 # read_unit UNIT
 read_unit() {
 	systemctl show -p RequiredBy,RequisiteOf,BoundBy,ConsistsOf \
 	    -p ActiveState,ControlGroup,KillMode,MainPID,FragmentPath \
+	    -p InvocationID,NRestarts,TriggeredBy,Job,Slice,SubState \
 	    -- "$1" >"$tmp/unit" || die "systemd does not answer about $1"
 }
 
 property() { look_up "$tmp/unit" "$1"; }
+
+unquote() { sed 's/"//g; s/\\\\/\\/g'; }
+is_active() { grep -Eqx 'ActiveState=(active|reloading)' "$tmp/unit"; }
+is_idle() { grep -Eqx 'SubState=(dead|failed|exited)' "$tmp/unit"; }
+has_trigger() { property TriggeredBy | grep -Eq "\\.($1)(\"| |\$)"; }
+
+# judge_unit UNIT: work.3, for a service that is not idle.
+judge_unit() {
+	if has_trigger timer || ! is_active; then
+		say "busy=$1"
+	elif [ "$(property NRestarts)" != 0 ]; then
+		say "restarted=$1 $(property InvocationID)"
+	fi
+	! has_trigger socket || say "rests=$1"
+}
 
 # follow_unit UNIT: prints the running units that restart with it, and adds
 # their processes to $tmp/ending.  A scope cannot start again.
@@ -30,6 +49,10 @@ follow_unit() {
 	! grep -qxF -- "$1" "$tmp/seen" || return 0
 	say "$1" >>"$tmp/seen"
 	read_unit "$1"
+	is_idle || case $1,$(property Slice) in
+	clusterd-* | *,clusterd-*) ;;
+	*.service,*) judge_unit "$1" ;;
+	esac
 	case $1,$(property ControlGroup) in
 	*/clusterd.slice/* | clusterd-*) ;;
 	*.service,/*)
@@ -43,14 +66,16 @@ follow_unit() {
 		esac >>"$tmp/ending"
 		;;
 	esac
-	for _unit in $(sed -En 's/^[A-Za-z]*(By|Of)=//p' "$tmp/unit" |
-	    sed 's/"//g; s/\\\\/\\/g'); do
+	for _unit in $(sed -En '/^Trig/d; s/^[A-Za-z]*(By|Of)=//p' "$tmp/unit" |
+	    unquote); do
 		follow_unit "$_unit"
 	done
 }
 
 # systemd may be in another namespace of control groups than this step.
 list_units() {
+	: >"$tmp/seen"
+	: >"$tmp/ending"
 	top=$(sed -n 's,^0::\(.*\)/init\.scope$,\1,p' /proc/1/cgroup)
 	clustershell cluster facts --work folders >"$tmp/folders" || exit 1
 	while IFS= read -r dir; do
@@ -60,6 +85,35 @@ list_units() {
 		*/generator.late/*) follow_unit "$unit" ;;
 		esac
 	done <"$tmp/folders"
+	for unit in $(systemctl list-units --plain --no-legend \
+	    'clusterd-service-*.target' | cut -d ' ' -f 1); do
+		follow_batches "$unit"
+	done
+}
+
+# follow_batches TARGET: the runner moves the units of a service in any state,
+# but no node would finish the work of a timer or path unit.
+follow_batches() {
+	read_unit "$1"
+	for _unit in $(property ConsistsOf | unquote); do
+		read_unit "$_unit"
+		is_idle || ! has_trigger 'timer|path' || say "busy=$_unit"
+	done
+}
+
+# survey_units NODE: a unit in doubt gets a second look.
+survey_units() {
+	list_units >"$tmp/look.1"
+	grep -Eq '^(busy|restarted)=' "$tmp/look.1" || { cat "$tmp/look.1"; return; }
+	sleep $WATCH
+	list_units >"$tmp/look.2"
+	cat "$tmp/look.2"
+	for unit in $({ grep ^busy= "$tmp/look.2"
+	    grep ^restarted= "$tmp/look.2" | grep -vxFf "$tmp/look.1"
+	    } | sed 's/^[a-z]*=//; s/ .*//'); do
+		say "refusal=the unit $unit on $1 is starting, stopping or running a" \
+		    "batch; wait for that, or type there: systemctl stop $unit"
+	done
 }
 
 # step_survey NODE
@@ -68,8 +122,8 @@ step_survey() {
 	    sed -n 's/^clusterd-job@\(.*\)\.service$/job=\1/p
 	    s/^gfs-scrub@.*\.timer$/scrub=&/p'
 	is_running clusterd || return 0
-	touch "$tmp/seen" "$tmp/ending"
-	! has_systemd || list_units
+	touch "$tmp/ending"
+	! has_systemd || survey_units "$1"
 	timeout 120 clustershell cluster facts --work users "$1" "$tmp/ending" \
 	    >"$tmp/users" || die "the users of the volumes cannot be listed"
 	cat "$tmp/users"
@@ -101,6 +155,14 @@ is_bound() {
 	done
 }
 
+# sort_guest SERVICE: the plan promises no migration of a paused guest.
+sort_guest() {
+	say "guest=$1"
+	_why=$(state "service.$1.obstacle")
+	[ -z "$_why" ] || say "refusal=the guest $1 may not migrate: $_why;" \
+	    "repair it, or type \"clustershell service $1 stop\""
+}
+
 # sort_services NODE
 sort_services() {
 	for _s in $(list_names services); do
@@ -113,8 +175,7 @@ sort_services() {
 			[ "$(state "service.$_s.wanted")" = true ] || continue
 			is_bound "$_s" "$1" && say "bound=$_s" && continue
 			say "moving=$_s"
-			[ "$(state "service.$_s.migrates")" != true ] ||
-			    say "guest=$_s"
+			[ "$(state "service.$_s.migrates")" != true ] || sort_guest "$_s"
 			[ -z "$(state "service.$_s.spares")" ] ||
 			    [ -n "$(state "service.$_s.waits_for")" ] || continue
 			_why="no other node can take over service $_s"
@@ -183,13 +244,17 @@ need_services() {
 
 # vacate HOST NODE [--ignore-quorum]: needs a survey without obstacles.
 vacate() {
-	moving=$(found "$1" moving) force=''
+	moving=$(found "$1" moving)
 	displaced="$moving $(found "$1" bound)"
-	[ -z "$(found "$1" unit)" ] || force=--force
 	[ -n "$(state "node.$2.standby")" ] || vacated=$1
 	note "$1" node "$2"
-	set -- "$2" --surveyed ${3:+"$3"} $force
-	clustershell cluster drain "$@" || return
+	until clustershell cluster drain "$2" --surveyed ${3:+"$3"} \
+	    $(found "$1" unit | sed -n '1s/.*/--force/p'); do
+		_drained=$?
+		[ $_drained = $SURVEY_AGAIN ] || return $_drained
+		survey "$1" "$2"
+		[ -z "$obstacles" ] || { say "refused: $obstacles" >&2; return 107; }
+	done
 	need_services "$moving" $WATCH
 }
 

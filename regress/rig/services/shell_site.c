@@ -22,6 +22,8 @@ bool has_guest;
 bool interrupts, interrupted;
 bool passes_commands;
 uint64_t lacks;
+const char *frozen_fs;
+uint32_t frozen_answers;
 char *output;
 
 /* The shell counts its pauses, so its timeouts pass at once. */
@@ -273,6 +275,26 @@ answer_command(const struct msg *m)
 	fake_result(&chan, m->id, 0, "done");
 }
 
+/* The simulator has no mounts. */
+static void
+answer_frozen(const struct msg *m)
+{
+	const char *const row[][2] = { { "fs", frozen_fs },
+		{ "kind", "frozen" } };
+	struct wbuf w;
+
+	frozen_answers--;
+	wbuf_init(&w, SERVICE_VALUE_MAX);
+	wbuf_u8(&w, NITEMS(row));
+	for (size_t i = 0; i < NITEMS(row); i++) {
+		wbuf_str(&w, row[i][0]);
+		wbuf_u8(&w, CL_F_STR);
+		wbuf_str(&w, row[i][1]);
+	}
+	fake_send(&chan, M_ROW, m->id, &w);
+	fake_result(&chan, m->id, 0, "");
+}
+
 static bool
 pass_answer(void *arg, unsigned at, unsigned from, struct action *a)
 {
@@ -301,6 +323,9 @@ serve_shell(struct msgchan *c, void *arg)
 		step_runners();
 		if (m.type == M_COMMAND && !passes_commands)
 			answer_command(&m);
+		else if (frozen_answers > 0 &&
+		    memmem(m.data, m.len, "fs-troubles", 11) != NULL)
+			answer_frozen(&m);
 		else if (memmem(m.data, m.len, "config-", 7) != NULL)
 			fake_result(&chan, m.id, ENOENT, "there is no parent");
 		else {
@@ -384,6 +409,8 @@ begin(void)
 	ATF_REQUIRE(conf->services != NULL);
 	conf->nservices = 1;
 	(void)strlcpy(conf->services->name, "db", CONF_NAME_MAX);
+	conf->services->nvolumes = 1;
+	(void)strlcpy(conf->services->volumes[0], "data", CONF_FSNAME_MAX);
 	if (has_guest) {
 		*conf->services = (struct conf_service){ .name = "db",
 			.guest = "/db.xml",

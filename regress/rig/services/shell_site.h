@@ -45,6 +45,8 @@ extern bool has_guest;	/* db is one */
 extern bool interrupts, interrupted;	/* during a migration */
 extern bool passes_commands;	/* to the daemon */
 extern uint64_t lacks;	/* features of m2 */
+extern const char *frozen_fs;
+extern uint32_t frozen_answers;	/* until its thaw */
 extern char *output;
 
 void	 send_request(unsigned at, uint64_t from, const struct msg *m);
