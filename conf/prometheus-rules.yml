@@ -78,7 +78,7 @@ groups:
       description: "Find what stops it, or choose a slower membership.detect: cluster.yaml(5)"
   - alert: ClusterdServiceDown
     expr: >-
-      max without (state) (clusterd_service_state{state=~"waiting|starting|stopping|halted|down|failed"}) == 1
+      max without (state) (clusterd_service_state{state=~"waiting|starting|stopping|halted|held|down|failed"}) == 1
       and clusterd_service_wanted == 1
     for: 1m
     labels: {severity: critical}

@@ -232,7 +232,7 @@ static void
 follow_plan(const struct round *k, struct alert_service *s, const struct row *r)
 {
 	if (k->quiet || k->a->first == k->p->now || is(r, "state", "halted") ||
-	    !is(r, "waits_for", ""))
+	    is(r, "state", "held") || !is(r, "waits_for", ""))
 		s->planned = false;
 	else if (s->name[0] == '\0' || s->serial != num(r, "serial") ||
 	    is_in_standby(k->h, s->node))

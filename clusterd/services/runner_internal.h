@@ -41,6 +41,7 @@
  * runner.10  The exception to runner.8 is one start for each RESUME_ASKED.  The
  *     pause ends only if the units stay active.  A failure keeps the lock and
  *     the pause, since its cause may be a server that was started by hand.
+ *     Before it reports a failure, the holder stops the units of that start.
  * runner.11  No check or timeout counts while lock_is_blocked().
  * runner.12  A node whose disk is silent takes no service of that volume, and
  *     keeps those that it has.
@@ -64,7 +65,7 @@
 enum task_kind {
 	TASK_GUARD, TASK_PROBE, TASK_START, TASK_CHECK, TASK_READY,
 	TASK_RELEASE, TASK_EXAMINE, TASK_SEND, TASK_ABORT, TASK_SCAN,
-	TASK_DISK, TASK_WATCH, TASK_RESUME,
+	TASK_DISK, TASK_UNDO, TASK_WATCH, TASK_RESUME,
 	TASK_TARGET	/* in place of the start, under a pause */
 };
 
@@ -150,6 +151,7 @@ struct guard_state {
 /* The runs of the program check; see runner_check.c. */
 struct check_state {
 	uint64_t	 next_at;
+	uint64_t	 run;		/* of the last probe with an answer */
 	uint64_t	 cpu_time;	/* of the service, at the last run */
 	uint64_t	 sick_at;	/* of the first failure in a row */
 	unsigned	 failures;	/* in a row */
@@ -159,6 +161,9 @@ struct check_state {
 	char		 sickness[SERVICE_TEXT];	/* "": too few failures */
 };
 
+/* runner.10 */
+enum attempt { ATTEMPT_NONE = 0, ATTEMPT_STARTS, ATTEMPT_UNDOES };
+
 /* The start and the end of a halt or hold; see runner_pause.c. */
 struct pause_state {
 	uint64_t	 tried_serial;	/* of the last RESUME_ASKED */
@@ -167,7 +172,7 @@ struct pause_state {
 	uint32_t	 ended_units;	/* with no start since ended_runs */
 	bool		 halted;	/* by an operator */
 	bool		 examined;	/* by a probe after leaves_since */
-	bool		 resuming;	/* runner.10 */
+	enum attempt	 attempt;
 };
 
 /* The turns at systemd; see runner_load.c. */

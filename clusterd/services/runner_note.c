@@ -165,7 +165,7 @@ note_advance(struct service *s, const struct service_member *members,
 		propose_pause(s, WISH_STOP, PAUSE_HALT);
 	else if (pause_is_over(s))
 		propose_pause(s, WISH_START, PAUSE_NONE);
-	else if (pause_is_resume_asked(s) && !s->pause.resuming)
+	else if (pause_is_resume_asked(s) && s->pause.attempt == ATTEMPT_NONE)
 		begin_note(s)->resume =
 		    s->state >= SERVICE_STARTING && s->state <= SERVICE_HALTED ?
 		    RESUME_FAILED :

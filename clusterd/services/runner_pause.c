@@ -64,8 +64,8 @@ pause_is_over(const struct service *s)
 	    s->state == SERVICE_RUNNING && s->probe.state == UNITS_ACTIVE;
 
 	if (s->shared.resume == RESUME_ASKED)
-		return s->pause.resuming && runs && s->steady &&
-		    s->pause.leaves_since == 0 &&
+		return s->pause.attempt == ATTEMPT_STARTS && runs &&
+		    s->steady && s->pause.leaves_since == 0 &&
 		    (s->wish.pause == PAUSE_HALT || !s->report.unchecked);
 	if (s->wish.pause != PAUSE_HALT)
 		return false;

@@ -46,7 +46,7 @@ service_check(const struct service *s)
 	if (IS_IN(phase, PHASE(SENDING) | PHASE(RECEIVING) | PHASE(ARRIVED)) &&
 	    !IS_IN(s->lock, LOCKS_KEPT))
 		return "runner_move.1: a copy has no persistent lock";
-	if (s->pause.resuming && s->wish.pause == PAUSE_NONE)
+	if (s->pause.attempt != ATTEMPT_NONE && s->wish.pause == PAUSE_NONE)
 		return "runner.10: a resume has no pause";
 	return NULL;
 }

@@ -45,7 +45,7 @@ is_paused(const struct service *s)
 static bool
 is_supervised(const struct service *s)
 {
-	return !is_paused(s) || s->pause.resuming;
+	return !is_paused(s) || s->pause.attempt == ATTEMPT_STARTS;
 }
 
 /* runner.2 and runner_move.2 */
@@ -89,16 +89,25 @@ enter_state(struct service *s, enum service_state state, const char *why)
 	s->check.sickness[0] = '\0';
 }
 
+/* A probe that is cancelled awaits no answer of systemd. */
+static void
+cancel_task(struct service *s)
+{
+	task_cancel(&s->task);
+	s->task_at = s->asked_at = 0;
+}
+
 static void
 begin_release(struct service *s, const char *why)
 {
 	enter_state(s, SERVICE_STOPPING, why);
 	move_end(s);
 	(void)service_set_permit(s->entry->name, PERMIT_NONE);
-	task_cancel(&s->task);
-	s->released = s->ran = s->pause.resuming = false;
+	cancel_task(s);
+	s->released = s->ran = false;
+	s->pause.attempt = ATTEMPT_NONE;
 	s->report.outcome = STOP_CLEAN;
-	s->task_at = s->pause.leaves_since = 0;
+	s->pause.leaves_since = 0;
 	s->deadline = runner.now + s->entry->stop_us + RELEASE_LATE_US;
 }
 
@@ -119,15 +128,15 @@ fail_resume(struct service *s, const char *why)
 	    s->entry->name, s->wish.pause == PAUSE_HOLD ? "held" : "halted",
 	    why);
 	(void)strlcpy(s->report.error, why, SERVICE_TEXT);
-	s->pause.resuming = false;
-	s->task_at = 0;
+	s->pause.attempt = ATTEMPT_UNDOES;
+	cancel_task(s);
 }
 
 /* service_keys.5 */
 static void
 fail_service(struct service *s, const char *why)
 {
-	if (s->pause.resuming) {
+	if (s->pause.attempt == ATTEMPT_STARTS) {
 		fail_resume(s, why);
 		return;
 	}
@@ -156,7 +165,7 @@ begin_start(struct service *s, const char *cause)
 	ASSERT(
 	    s->held && s->lock >= LOCK_PERSISTENT && s->lock != LOCK_UNLOCKING);
 	ASSERT(!s->shares);
-	task_cancel(&s->task);
+	cancel_task(s);
 	if (is_supervised(s)) {
 		s->report.starts += s->state != SERVICE_RUNNING;
 		await_units(s, cause);
@@ -164,7 +173,7 @@ begin_start(struct service *s, const char *cause)
 		enter_state(s, SERVICE_HALTED, "an operator holds it here");
 	s->started = s->released = false;
 	s->announce_at = s->announce_pause = 0;
-	s->task_at = s->restarts = 0;
+	s->restarts = 0;
 	if (!net_add_addresses(runner.args.conf, s->entry, why) ||
 	    (is_first && !service_set_permit_time(s->entry->name)) ||
 	    !service_set_permit(s->entry->name, PERMIT_GIVEN))
@@ -290,6 +299,7 @@ update_readiness(struct service *s)
 	s->report.outside = is_holder(s) && s->probe.outside;
 	s->report.state = s->state;
 	s->report.unchecked = s->state == SERVICE_RUNNING &&
+	    (is_supervised(s) || s->wish.pause == PAUSE_HALT) &&
 	    s->entry->nargs > 0 && !s->check.answered;
 	if (is_holder(s) || is_releasing(s) || s->net.present[0] == '\0')
 		return;
@@ -307,8 +317,10 @@ apply_wish(struct service *s, const struct service_member *members)
 	const bool is_note = s->shared.command == s->wish.command;
 
 	s->wish = s->shared;
-	s->pause.resuming = false;
+	s->pause.attempt = ATTEMPT_NONE;
 	s->report.unsaved = true;
+	if (s->wish.resume != RESUME_ASKED)
+		(void)service_set_started(s->entry->name, 0);
 	if (is_note) /* runner.6 */
 		return;
 	if (!is_releasing(s))
@@ -455,7 +467,7 @@ find_failure(struct service *s, const struct units_probe *p)
 
 	if (s->probe.state != UNITS_STOPPING)
 		s->stopping_at = runner.now;
-	if (s->pause.resuming && p->state == UNITS_HALTED)
+	if (s->pause.attempt == ATTEMPT_STARTS && p->state == UNITS_HALTED)
 		return "another program has stopped its unit";
 	if (!is_supervised(s) || s->pause.halted || p->state == UNITS_HALTED)
 		return NULL;
@@ -476,11 +488,28 @@ use_permit(const struct service *s)
 		(void)service_set_permit(s->entry->name, PERMIT_USED);
 }
 
+/* A restart may lie between two probes.  Earlier checks then prove nothing. */
+static void
+note_run(struct service *s, const struct units_probe *p)
+{
+	if (p->state == UNITS_UNKNOWN)
+		return;
+	if (s->state == SERVICE_RUNNING && s->check.run != 0 &&
+	    p->run != s->check.run &&
+	    (p->state == UNITS_ACTIVE || p->state == UNITS_STARTING))
+		await_units(s, NULL);
+	s->check.run = p->run;
+}
+
 static void
 judge_probe(struct service *s, const struct units_probe *p)
 {
-	const char *failure = find_failure(s, p);
+	const char *failure;
 
+	if (s->task.kind == TASK_UNDO)
+		s->pause.attempt = ATTEMPT_NONE;
+	note_run(s, p);
+	failure = find_failure(s, p);
 	pause_note_probe(s, p);
 	note_probe(s, p);
 	s->started = true;
@@ -589,7 +618,7 @@ static void
 begin_resume(struct service *s, const struct service_place *p)
 {
 	s->pause.tried_serial = s->wish.serial;
-	s->pause.resuming = true;
+	s->pause.attempt = ATTEMPT_STARTS;
 	s->report.round = p->round + 1;
 	s->report.crashes = 0;
 	begin_start(s, "an operator starts it");
@@ -600,11 +629,22 @@ static void
 suspend_timeouts(struct service *s)
 {
 	if ((s->state == SERVICE_STARTING || s->report.unchecked ||
-		s->pause.resuming || s->probe.state == UNITS_STOPPING) &&
+		s->pause.attempt == ATTEMPT_STARTS ||
+		s->probe.state == UNITS_STOPPING) &&
 	    lock_is_blocked(s->entry)) {
 		s->deadline += RUNNER_TICK_US;
 		s->stopping_at = s->blocked_at = runner.now;
 	}
+}
+
+static enum task_kind
+choose_task(const struct service *s)
+{
+	if (s->pause.attempt == ATTEMPT_UNDOES)
+		return TASK_UNDO;
+	if (s->started)
+		return TASK_PROBE;
+	return is_supervised(s) ? TASK_START : TASK_TARGET;
 }
 
 static void
@@ -653,11 +693,7 @@ advance_holder(struct service *s, const struct service_place *p)
 	if (!is_holder(s) || s->task.pid != 0)
 		return;
 	if (runner_is_due(s->task_at))
-		start_task(s,
-		    s->started		 ? TASK_PROBE :
-			is_supervised(s) ? TASK_START :
-					   TASK_TARGET,
-		    PROBE_US);
+		start_task(s, choose_task(s), PROBE_US);
 	else if (s->state == SERVICE_RUNNING && is_supervised(s) &&
 	    runner.synced && s->probe.state != UNITS_STOPPING &&
 	    s->entry->nargs > 0 && runner_is_due(s->check.next_at))

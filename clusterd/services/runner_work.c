@@ -104,6 +104,10 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 	case TASK_START:
 		units_start(runner.args.conf, entry, find_paused(), &r->probe);
 		break;
+	case TASK_UNDO:
+		units_undo_start(entry);
+		units_probe(entry, &r->probe);
+		break;
 	case TASK_CHECK:
 		r->ok = program_run_check(entry, r->text, r->output);
 		break;
@@ -140,7 +144,8 @@ task_work(enum task_kind kind, const struct conf_service *entry,
 		    r->text);
 		break;
 	}
-	if (kind == TASK_PROBE || kind == TASK_START || kind == TASK_TARGET)
+	if (kind == TASK_PROBE || kind == TASK_START || kind == TASK_TARGET ||
+	    kind == TASK_UNDO)
 		complete_probe(entry, &r->probe);
 	if (r->probe.state == UNITS_HALTED && service_is_held(entry->name))
 		r->probe.halt =

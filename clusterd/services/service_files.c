@@ -17,6 +17,7 @@
 
 #define HELD	 SERVICE_DIR "/%s.held"
 #define SINCE	 SERVICE_DIR "/%s.since"
+#define STARTED	 SERVICE_DIR "/%s.started"
 #define WISH	 "%s/service.%s"
 #define MOVE	 " move=%s,"
 #define PAUSE_US 10000
@@ -324,6 +325,28 @@ service_get_permit_time(const char *name)
 	(void)snprintf(path, sizeof(path), SINCE, name);
 	return small_file_text(path, text, sizeof(text)) > 0 ?
 	    strtoull(text, NULL, 10) :
+	    0;
+}
+
+bool
+service_set_started(const char *name, uint32_t units)
+{
+	char path[PATH_MAX], text[24];
+
+	(void)snprintf(path, sizeof(path), STARTED, name);
+	(void)snprintf(text, sizeof(text), "%u\n", units);
+	return units == 0 ? remove_file(path) :
+			    file_replace(path, text, strlen(text)) == 0;
+}
+
+uint32_t
+service_get_started(const char *name)
+{
+	char path[PATH_MAX], text[24];
+
+	(void)snprintf(path, sizeof(path), STARTED, name);
+	return small_file_text(path, text, sizeof(text)) > 0 ?
+	    (uint32_t)strtoul(text, NULL, 10) :
 	    0;
 }
 

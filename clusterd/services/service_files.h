@@ -9,6 +9,7 @@
  *   RUN/services/NAME.permit  systemd may start its units.  The file is empty
  *                             until they have been active.
  *   RUN/services/NAME.since   The monotonic time of the last new permit.
+ *   RUN/services/NAME.started A bit for each unit that a resume has started.
  *   RUN/services/UNIT.stop    The guard writes it when a run ends under the
  *                             permit: systemd's jobs, and then the run's
  *                             InvocationID=.
@@ -73,6 +74,8 @@ enum permit_state service_get_permit(const char *name);
 bool	 service_set_permit_time(const char *name);
 /* In microseconds, as systemd's timestamps; 0 if it is unknown. */
 uint64_t service_get_permit_time(const char *name);
+bool	 service_set_started(const char *name, uint32_t units);
+uint32_t service_get_started(const char *name);
 bool	 service_set_new(const char *name, bool is_new);
 bool	 service_is_new(const char *name);
 

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/log.h"
 #include "base/small_file.h"
 #include "service_files.h"
 #include "service_unit.h"
@@ -197,6 +198,8 @@ judge_run(const struct conf_service *s, unsigned i, struct units_probe *p,
 	enum units_state state;
 
 	p->runs[i] = unit_identify_run(s->units[i]);
+	if (unit_is("TriggeredBy", ""))
+		p->run += p->runs[i];
 	state = judge_unit(s->units[i], i > 0 && is_skipped(s), cause);
 	if (state >= UNITS_HALTED || (stopped && state != UNITS_ACTIVE))
 		p->down |= 1U << i;
@@ -329,6 +332,25 @@ must_start(const struct conf *c, const struct conf_service *s, uint64_t paused,
 	return true;
 }
 
+/* A stop of the target would also end the units that an operator has started. */
+void
+units_undo_start(const struct conf_service *s)
+{
+	const uint32_t started = service_get_started(s->name);
+	const char *words[CONF_UNITS_MAX + 2] = { "stop" };
+	char why[SERVICE_TEXT];
+	unsigned n = 1;
+
+	for (unsigned i = 0; i < s->nunits; i++)
+		if ((started >> i & 1) != 0)
+			words[n++] = s->units[i];
+	if (n > 1 &&
+	    !units_control(NULL, words, 0, MAX(s->stop_us, SYSTEMCTL_US), why))
+		log_warnx(
+		    "service %s: its units may still run after the failed start: systemctl stop: %s",
+		    s->name, why);
+}
+
 void
 units_start(const struct conf *c, const struct conf_service *s, uint64_t paused,
     struct units_probe *p)
@@ -340,6 +362,11 @@ units_start(const struct conf *c, const struct conf_service *s, uint64_t paused,
 
 	if (!must_start(c, s, paused, p))
 		return;
+	/* The record outlasts this task, and its runner. */
+	if ((paused >> (s - c->services) & 1) != 0)
+		(void)service_set_started(s->name,
+		    service_get_started(s->name) |
+			((~p->running | p->down) & ~timed));
 	/* This also clears the limit of starts, and NRestarts=. */
 	(void)units_control(s, (const char *[]){ "reset-failed", NULL }, 0,
 	    SYSTEMCTL_US, why);

@@ -7,7 +7,6 @@
  */
 
 #include <stdio.h>
-#include <strings.h>
 
 #include "base/loop.h"
 #include "service_files.h"
@@ -18,7 +17,8 @@
 #include "service_reload.h"
 #include "service_unit.h"
 
-#define GUESTS_US UINT64_C(8000000)
+#define WARNINGS_LEN (SERVICE_TEXT - sizeof("; and 999 more"))
+#define GUESTS_US    UINT64_C(8000000)
 
 static uint64_t
 sum_revisions(const struct conf *c)
@@ -127,21 +127,62 @@ judge_prefixes(const struct conf_service *s, const struct conf_service *was,
 			    net->own_prefix[i]);
 }
 
+/* The answer has room for few warnings.  The disabled units come first. */
+struct warnings {
+	char disabled[WARNINGS_LEN], others[WARNINGS_LEN];
+	unsigned nothers, omitted;
+};
+
 static void
-add_warning(char *warning, const char *name, const char *text)
+add_warning(struct warnings *w, const char *name, const char *text)
 {
 	char line[2 * SERVICE_TEXT];
 
 	(void)snprintf(line, sizeof(line), "%sservices.%s: %s",
-	    warning[0] != '\0' ? "; " : "", name, text);
-	/* A later warning is shown whole, or by the next reload. */
-	if (warning[0] == '\0' || strlen(warning) + strlen(line) < SERVICE_TEXT)
-		(void)strlcat(warning, line, SERVICE_TEXT);
+	    w->nothers > 0 ? "; " : "", name, text);
+	if (w->nothers == 0 ||
+	    strlen(w->others) + strlen(line) < WARNINGS_LEN) {
+		(void)strlcat(w->others, line, WARNINGS_LEN);
+		w->nothers++;
+	} else
+		w->omitted++;
+}
+
+static void
+add_disabled(struct warnings *w, const char *name, const char *unit)
+{
+	const size_t len = strlen(w->disabled);
+
+	if (len == 0)
+		(void)snprintf(w->disabled, WARNINGS_LEN,
+		    "services.%.32s: an upgrade may not restart a disabled unit: "
+		    "type on each node  systemctl enable %.60s",
+		    name, unit);
+	else if (len + 1 + strlen(unit) < WARNINGS_LEN) {
+		(void)strlcat(w->disabled, " ", WARNINGS_LEN);
+		(void)strlcat(w->disabled, unit, WARNINGS_LEN);
+	} else
+		w->omitted++;
+}
+
+static void
+join_warnings(const struct warnings *w, char *text, size_t size)
+{
+	const bool both = w->disabled[0] != '\0' && w->nothers > 0;
+	const bool fits =
+	    !both || strlen(w->disabled) + strlen(w->others) + 2 < WARNINGS_LEN;
+	const unsigned omitted = w->omitted + (fits ? 0 : w->nothers);
+	char more[32] = "";
+
+	if (omitted > 0)
+		(void)snprintf(more, sizeof(more), "; and %u more", omitted);
+	(void)snprintf(text, size, "%s%s%s%s", w->disabled,
+	    both && fits ? "; " : "", fits ? w->others : "", more);
 }
 
 static void
 collect_warnings(const struct conf_service *s, const struct units_probe *p,
-    char *warning)
+    struct warnings *warning)
 {
 	char text[SERVICE_TEXT];
 
@@ -154,13 +195,9 @@ collect_warnings(const struct conf_service *s, const struct units_probe *p,
 		    p->slow);
 		add_warning(warning, s->name, text);
 	}
-	if (p->disabled != 0) {
-		SAY(text,
-		    "an upgrade may not restart a disabled unit: type on each "
-		    "node  systemctl enable %.60s",
-		    s->units[ffs((int)p->disabled) - 1]);
-		add_warning(warning, s->name, text);
-	}
+	for (unsigned i = 0; i < s->nunits; i++)
+		if ((p->disabled >> i & 1) != 0)
+			add_disabled(warning, s->name, s->units[i]);
 }
 
 static bool
@@ -199,7 +236,7 @@ judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
 static void
 judge_entry(const struct conf_service *s, const struct conf *old,
     const struct conf *now, bool may_run, const char *machine, char *text,
-    char *warning)
+    struct warnings *warning)
 {
 	const struct conf_service *was = conf_service_byname(old, s->name);
 	struct units_probe p = { .state = UNITS_ACTIVE };
@@ -245,7 +282,8 @@ services_may_change(const struct conf *old, const struct conf *now,
 {
 	const char *machine = service_check_machine(rundir), *name = "";
 	const struct conf_service *s, *other;
-	char text[SERVICE_TEXT] = "", warning[SERVICE_TEXT] = "";
+	char text[SERVICE_TEXT] = "";
+	struct warnings warning = { .omitted = 0 };
 
 	for (unsigned i = 0; text[0] == '\0' && i < old->nservices; i++) {
 		s = &old->services[i];
@@ -264,11 +302,11 @@ services_may_change(const struct conf *old, const struct conf *now,
 			conf_service_revision(now, s))
 			judge_entry(s, old, now,
 			    conf_service_rank(now, s, self) != 0, machine, text,
-			    warning);
+			    &warning);
 	}
 	if (text[0] != '\0')
 		(void)snprintf(why, size, "services.%s: %s", name, text);
 	else
-		(void)strlcpy(why, warning, size);
+		join_warnings(&warning, why, size);
 	return text[0] == '\0';
 }

@@ -48,6 +48,7 @@ struct units_probe {
 	uint32_t	 failed;	/* UNITS_FAILED */
 	uint32_t	 unstopped;	/* STOP_FAILED */
 	uint64_t	 runs[CONF_UNITS_MAX];	/* unit_identify_run() */
+	uint64_t	 run;		/* their sum, but for triggered units */
 	uint64_t	 ends;		/* units_hash_ends(), taken first */
 	bool		 queued;	/* a stopped unit has a job */
 	unsigned	 restarts;	/* the sum of NRestarts= */
@@ -121,5 +122,7 @@ bool	 units_are_unchanged(const struct conf_service *,
  */
 void	 units_start(const struct conf *, const struct conf_service *,
 	    uint64_t paused, struct units_probe *);
+/* Stops the units that units_start() has started during a pause. */
+void	 units_undo_start(const struct conf_service *);
 
 #endif /* SERVICE_UNIT_H */

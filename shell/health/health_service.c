@@ -34,7 +34,7 @@ check_service_down(struct health *h)
 		if (is(&r, "state", "starting") || is(&r, "state", "stopping"))
 			report_service(h, &r, "is down", text);
 		else if (is(&r, "state", "down") || is(&r, "state", "halted") ||
-		    is(&r, "state", "waiting") ||
+		    is(&r, "state", "held") || is(&r, "state", "waiting") ||
 		    ((is(&r, "state", "running") ||
 			 is(&r, "state", "migrating")) &&
 			!is(&r, "obstacle", "")))

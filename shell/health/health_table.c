@@ -270,19 +270,17 @@ static const struct condition table[] = {
 	      "node, and read the unit's journal there.",
 		"Fix the cause, then type \"service NAME start\"." } },
 	{ "SERVICE_DOWN", SEV_ERROR, SCOPE_CLUSTER, check_service_down,
-	    "A service runs nowhere, although no operator has "
-	    "stopped it with clustershell(8). This is also true "
-	    "while its units stop and start, as during each move, "
-	    "until its check has succeeded, and while its ready "
-	    "program fails on its own node. A guest is also down while it "
-	    "is paused, its qemu does not answer, or its port has left its "
-	    "bridge.",
+	    "A service runs nowhere, although no operator has stopped it. "
+	    "This is also true while its units stop and start, until its "
+	    "check has succeeded, and while its ready program fails on its "
+	    "own node. A guest is also down while it is paused, hangs, or "
+	    "has lost its bridge.",
 	    { "No node is ready: each is in standby, or lacks systemd, "
 	      "the unit, a volume, or the network of the address.",
 		"A lost node may still run the service, and is not known "
 		"to be off.",
-		"Another program has stopped the unit, or a member has "
-		"not reported on the service." },
+		"Another program has stopped the unit, a resume has failed, "
+		"or a member has not reported on the service." },
 	    { "Type \"why service\" with its name for the obstacle on "
 	      "each node; see clusterd-services(7).",
 		"Resolve pending fences: \"fence\".",

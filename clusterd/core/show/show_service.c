@@ -610,7 +610,7 @@ show_services(struct show *s)
 		{ "wanted",
 		    TRUTH(v.wish.verb != WISH_STOP ||
 			v.wish.pause == PAUSE_HALT ||
-			get_resume(&v) == RESUME_ASKED) },
+			get_resume(&v) != RESUME_NONE) },
 		{ "spares", STR(spares) },
 		{ "failed_on", STR(failed) },
 		{ "error", STR(error) },
@@ -677,8 +677,12 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 	static const struct service_report none;
 	const bool known = m != NULL && service_has_report(m);
 	const struct service_report *r = known ? &m->report : &none;
-	char error[LONG] = "";
+	char error[LONG] = "", volumes[LONG] = "";
 
+	for (unsigned i = 0; i < v->entry->nvolumes; i++) {
+		(void)strlcat(volumes, i > 0 ? "," : "", LONG);
+		(void)strlcat(volumes, v->entry->volumes[i], LONG);
+	}
 	append_error(s, r, error);
 	ROW(s,
 	    {
@@ -703,6 +707,7 @@ show_report(struct show *s, const struct survey *v, const struct conf_node *n,
 		    TRUTH(v->wish.origin == n->id ||
 			find_home(s->nd->conf, v) == n->id) },
 		{ "migration", STR(service_name_phase(r->move.phase)) },
+		{ "volumes", STR(volumes) },
 		{ "doubt", STR(get_doubt(r)) },
 	    });
 }

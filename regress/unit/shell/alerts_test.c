@@ -561,6 +561,10 @@ ATF_TC_BODY(planned_outage, tc)
 	nodes[BETA].standby = true;
 	ATF_CHECK(is_mailed_within(16));
 
+	interrupt_service("held");
+	serial++;
+	ATF_CHECK(is_mailed_within(16));
+
 	interrupt_service("halted");
 	serial++;
 	ATF_CHECK(is_mailed_within(16));

@@ -189,6 +189,9 @@ ATF_TC_BODY(resume, tc)
 	expect("service db move m0", EX_FAILED, "its start has failed on m0");
 	expect("service db hold", EX_DONE, "held on m0");
 	expect("service db resume", EX_FAILED, "is held: the unit has failed");
+	expect_health("SERVICE_DOWN", "the unit has failed");
+	expect("service db hold", EX_DONE, "held on m0");
+	expect_health("SERVICE_HELD", "an operator holds");
 	expect("service db move m1", EX_FAILED, "an operator holds");
 	models[0].broken = false;
 	models[0].delay = 20;
@@ -250,6 +253,8 @@ ATF_TC_BODY(kills, tc)
 	    "running on m1, but m0 has killed service db");
 	set_obstacle(0, "no such unit");
 	expect("node m1 standby", EX_DONE, "running on m2");
+	/* The model would carry out the old move again. */
+	put_wish((struct service_wish){ .serial = get_wish().serial + 1 });
 	set_obstacle(1, "");
 	expect("node m2 standby", EX_FAILED, "but m2 has killed service db");
 }
@@ -581,6 +586,36 @@ ATF_TC_BODY(guest_beside_old, tc)
 	ATF_CHECK_MATCH("guest needs clusterd 0.5.0", why);
 }
 
+ATF_TC_WITHOUT_HEAD(frozen);
+ATF_TC_BODY(frozen, tc)
+{
+	static const char *const stops[] = { "service db stop",
+		"service db move m1", "node m0 standby", "node 1 standby",
+		"cluster drain m0 --surveyed" };
+
+	begin();
+	frozen_fs = "data";
+	frozen_answers = UINT32_MAX;
+	for (size_t i = 0; i < NITEMS(stops); i++)
+		expect(stops[i], EX_TRY_AGAIN, "refused: service db could not");
+	ATF_REQUIRE_EQ(0, get_wish().serial);
+	expect("service db move m0", EX_DONE, "running on m0");
+	expect("service db hold", EX_DONE, "held");
+	expect("service db resume", EX_DONE, "running on m0");
+	expect("node m0 standby --force", EX_DONE, "running on m1");
+
+	frozen_fs = "other";
+	expect("service db move m2", EX_DONE, "running on m2");
+	expect("cluster drain m2 --surveyed --force", EX_TRY_AGAIN, "units");
+
+	frozen_fs = "data";
+	frozen_answers = 20;
+	expect("cluster drain m2 --surveyed", 108, "waiting");
+	frozen_answers = 20;
+	expect("service db move m1", EX_DONE, "running on m1");
+	ATF_REQUIRE_EQ(0, frozen_answers);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, guest_beside_old);
@@ -603,5 +638,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, on_stuck);
 	ATF_TP_ADD_TC(tp, kills);
 	ATF_TP_ADD_TC(tp, obstacles);
+	ATF_TP_ADD_TC(tp, frozen);
 	return atf_no_error();
 }
