@@ -8,7 +8,7 @@
 # edit cluster.yaml, performs one action, and follows the advice of `status`.
 # After each step admin_judge.sh checks the cluster.  During an incident
 # (admin_incidents.sh), admin_told.sh and admin_obey.sh judge what operators read.
-# admin_guide.sh adds the tasks of the guide.
+# admin_guide.sh adds the tasks of the guide, and admin_units.sh more tasks.
 #
 #   SHAPE=name       three (the default), manual, two_node or witness
 #   FAULT_SECONDS=n  each incident lasts up to n seconds before the operators come
@@ -45,7 +45,7 @@ src=${SRC:-$here/../..}
 LAB=${LAB:-soakadmin}
 export LC_ALL=C
 for part in work advice admin_machine admin_judge admin_services admin_told admin_obey \
-    admin_incidents admin_planted admin_guide admin_migration; do
+    admin_incidents admin_planted admin_guide admin_units admin_migration; do
 	# shellcheck source=/dev/null
 	. "$here/$part.sh"
 done

@@ -13,7 +13,8 @@
 
 TASKS="backup freeze freeze scrub upgrade upgrade service_package
     service_package maintenance held_work check_volume stop_all restore
-    renew replace reinstall patch new_array grow quotas"
+    renew replace reinstall patch new_array grow quotas
+    busy_upgrade failed_resume unit_restart frozen_move"
 CHECK="check: [/usr/bin/touch, /srv/data/checked], check_interval: 5s, "
 THIN=/srv/data/thin.img
 USERS="app clusterd-job@batch"
@@ -38,9 +39,12 @@ write_task_units() {
 	cat >>"$units/app.service" <<-EOF
 	[Service]
 	ExecStart=$PYTHON/admin_clients.py guest $dir/records/%H.app
+	ExecStartPre=sleep 3
+	ExecStopPost=sleep 2
 	[Install]
 	WantedBy=multi-user.target
 	EOF
+	write_busy_units
 }
 
 # The guide's commands.

@@ -90,7 +90,16 @@ migration_body() {
 }
 migration_cleanup() { cleanup; }
 
+atf_test_case units cleanup
+units_head() { needs_machines; }
+units_body() {
+	export SHAPE=two_node
+	run_steps adminunits none:failed_resume none:unit_restart none:frozen_move none:busy_upgrade
+}
+units_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case units
 	atf_add_test_case migration
 	atf_add_test_case hardware
 	atf_add_test_case tasks
