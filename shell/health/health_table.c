@@ -273,8 +273,7 @@ static const struct condition table[] = {
 	    "A service runs nowhere, although no operator has stopped it. "
 	    "This is also true while its units stop and start, until its "
 	    "check has succeeded, and while its ready program fails on its "
-	    "own node. A guest is also down while it is paused, hangs, or "
-	    "has lost its bridge.",
+	    "own node. A guest may be paused, hang, or lack its bridge.",
 	    { "No node is ready: each is in standby, or lacks systemd, "
 	      "the unit, a volume, or the network of the address.",
 		"A lost node may still run the service, and is not known "

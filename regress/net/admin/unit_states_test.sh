@@ -292,10 +292,10 @@ late_batch_body() {
 	upgrade_ends 1 'Resuming beta.*refused: the unit own_batch.service on alpha'
 	must alpha 'systemctl is-active own_batch | grep activating && systemctl stop own_batch'
 
-	on alpha "gfs freeze -t 5m /srv/data -- sh -c 'touch /run/frozen
+	on beta "gfs freeze -t 5m /srv/data -- sh -c 'touch /run/frozen
 	    while [ -e /run/frozen ]; do sleep 1; done'" &
-	soon alpha 'test -e /run/frozen'
-	{ within 300 grep -q 'is frozen' said && on alpha "$begin && rm /run/frozen"; } &
+	soon beta 'test -e /run/frozen'
+	{ within 300 grep -q 'is frozen' said && on alpha "$begin" && on beta 'rm /run/frozen'; } &
 	upgrade_ends 1 'is frozen.*refused: the unit own_batch.service on alpha'
 	atf_check_equal 'alpha alpha' "$(xargs <"$D/ran.own_batch")"
 }
