@@ -141,7 +141,7 @@ optional() {
 		    kmod samba-vfs-modules socat systemd containerd runc \
 		    fence-agents multipath-tools open-iscsi sg3-utils \
 		    targetcli-fb uidmap curl e2fsprogs haproxy redis-server \
-		    openssh-server virtinst ;;
+		    openssh-server virtinst ovmf ;;
 	systems:apt-get) echo debootstrap ;;
 	esac
 }

@@ -21,6 +21,7 @@ umask 077
 
 # These are enum guest_status.
 ABORTED=10 COPYING=11 UNMOUNTED=12 NO_MEDIUM=13 FLAWED=14 OUTDATED=15 DOWN=16 IO_ERROR=17
+NO_BASE=18 REFUSED=19
 SERVICES=/run/clusterd/services QEMU_LOGS=/var/log/libvirt/qemu
 USAGE='usage: clusterd-guest check NAME XML'
 NEWLINE='
@@ -174,7 +175,11 @@ start_guest() {
 	rm -rf "$state" && mkdir -p "$state" || exit 1
 	has_move arrived, || with_entry create_guest # guest.2
 	await_state
-	if has_move arrived, && (dump_guest "$state/live"); then
+	if has_move arrived,; then
+		until (dump_guest "$state/live"); do
+			sleep 0.2
+			await_state
+		done
 		cp "$state/live" "$state/arrived"
 		with_entry return_files
 	fi

@@ -50,7 +50,7 @@ check_record() {
 	[ -n "$record" ] || return 0
 	_disk=$(print_recorded live | grep -m 1 -vxF -e "$(print_recorded boot; print_fact disk)")
 	[ -z "$_disk" ] ||
-	    refuse $OUTDATED "the guest has written to $_disk: name that in $1; to give that disk up, stop the service and remove $1.disks"
+	    refuse $OUTDATED "the guest has written to $_disk: name that and its format in $1; to give it up, stop the service and remove $1.disks"
 	_disk=$(print_recorded left | grep -m 1 -xF -e "$(print_fact disk)")
 	[ -z "$_disk" ] ||
 	    refuse $OUTDATED "the guest has left $_disk: correct $1; to return to that disk, stop the service and remove $1.disks"
@@ -123,6 +123,8 @@ record_change() {
 # await_record XML MOUNT...: after the end of qemu, until systemd's timeout.  The target
 # of a migration finds the change itself.
 await_record() {
+	[ ! -e "$state/changed" ] ||
+	    printf 'the record lacks these disks of the guest:\n%s\n' "$(grep ^live= "$state/disks")"
 	while [ -e "$state/changed" ] && ! has_move copied, && has_volumes "$@"; do
 		write_record "$1" || sleep 1
 	done

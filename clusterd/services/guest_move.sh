@@ -68,7 +68,7 @@ find_cause() {
 	quote_error | grep -v "$_closed" ||
 	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
 	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
-	    echo "the connection to its daemon has ended; see its log on both nodes"
+	    echo "the connection to its daemon has ended; see its log on both nodes" | tee "$job/vague"
 }
 
 # copy_guest SERIAL NODE ADDRESS: the process of the transient unit.
@@ -132,6 +132,7 @@ send_guest() {
 		echo "${_percent:-0}"
 		exit $COPYING
 	fi
+	[ ! -e "$job/vague" ] || fail "$(tail -n 1 "$job/log")" $REFUSED
 	[ -e "$job/copied" ] ||
 	    fail "$(tail -n 1 "$job/log" | grep . || echo "the migration's process was killed")"
 }
@@ -149,8 +150,13 @@ has_migrated() {
 recover_source() {
 	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] || return 0
 	if ! find_qemu; then
-		! has_migrated || : >"$job/copied"
-		return 0
+		has_migrated || return 0
+		# libvirt removes that file after it has changed the owners.
+		for _try in $(seq 20); do
+			[ ! -e "/run/libvirt/qemu/$name.xml" ] || sleep 0.1
+		done
+		: >"$job/copied"
+		return
 	fi
 	ask domjobabort "$uuid"
 	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&

@@ -65,15 +65,18 @@ check_path() {
 		[ "$role" != spare ] || return 0 # guest_ready.1
 		_status=$FLAWED
 	fi
+	_why="the guest's file $1 is missing: restore it, or copy it to this node"
 	if [ -e "$1" ]; then
 		[ "$_kind" = needs ] || chroot --userspec="$(print_fact owner)" / test -r "$1" 2>/dev/null
-		[ $? != 1 ] || refuse $_status "qemu's user cannot read $1: correct the modes of the file and its directories"
+		[ $? = 1 ] || return 0
+		_why="qemu's user cannot read $1: correct the modes of the file and its directories"
 	elif [ "$_kind" = medium ]; then
-		doubt="the guest would boot without $1, which is missing: put it on a volume, or remove it from the XML"
+		doubt="the CD-ROM $1 is missing: put it on a volume, or eject it and remove it from the XML"
 		result=$NO_MEDIUM
-	else
-		refuse $_status "the guest's file $1 is missing: restore it, or copy it to this node"
+		return
 	fi
+	[ "$_kind,$_status" = recorded,1 ] || refuse $_status "$_why"
+	doubt=$_why result=$NO_BASE
 }
 
 check_interface() {
@@ -94,13 +97,14 @@ check_network() {
 check_needs() {
 	while IFS= read -r _fact <&7; do
 		case $_fact in
-		needs=* | reads=* | medium=* | base=*) check_path "${_fact%%=*}" "${_fact#*=}" "$@" ;;
+		needs=* | reads=* | medium=* | base=* | recorded=*)
+			check_path "${_fact%%=*}" "${_fact#*=}" "$@" ;;
 		interface=*) check_interface "${_fact#*=}" ;;
 		network=*) check_network "${_fact#*=}" ;;
 		esac
 	done 7<<-EOF
 	${facts%%"$NEWLINE$NEWLINE"*}
-	$([ "$role" = stopped ] || printf '%s\n' "$record" | grep ^base=)
+	$([ "$role" = stopped ] || print_recorded base | sed 's/^/recorded=/')
 	EOF
 }
 

@@ -11,7 +11,7 @@ check_monitor() {
 	ask domcontrol "$uuid" || fail_libvirt
 	case $answer in
 	"occupied ("?.*) return 0 ;;
-	occupied* | error*) ;;
+	occupied* | error*monitor*) ;;
 	*)
 		ask domblkerror "$uuid"
 		[ $? = 137 ] && ask domcontrol "$uuid" || return 0

@@ -62,8 +62,7 @@ static void
 judge_test(struct service *s, const struct task_result *r)
 {
 	struct guest_state *g = &s->guest;
-	const bool is_ready =
-	    r->status == GUEST_OK || r->status == GUEST_NO_MEDIUM;
+	const bool is_ready = guest_is_ready(r->status);
 	const char *why = is_ready ? "" : r->text;
 
 	g->next_at =
@@ -240,6 +239,9 @@ guest_find_obstacle(const struct service *s)
 		return SERVICE_ABORT_HANGS;
 	if (runner.vacates && s->state < SERVICE_STARTING && !s->shares)
 		return SERVICE_VACATES;
+	/* Without a holder, the list of bases may be out of date. */
+	if (s->guest.status == GUEST_NO_BASE && find_holder(s) != NULL)
+		return s->guest.doubt;
 	return s->guest.judged && s->guest.obstacle[0] != '\0' ?
 	    s->guest.obstacle :
 	    find_shared_flaw(s);

@@ -112,6 +112,7 @@ struct guest_watch {
 	uint64_t	 stamp;		/* of GUEST_STATUS */
 	uint64_t	 next_at, resume_at;
 	uint64_t	 written_at;	/* the record was last in order */
+	bool		 is_urgent;	/* runner_watch.1: it takes no turn */
 	bool		 has_io_error;
 	char		 trouble[SERVICE_TEXT];		/* "": it runs */
 	char		 unwritten[SERVICE_TEXT];	/* the cause, or "" */

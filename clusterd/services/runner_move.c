@@ -185,9 +185,6 @@ find_abort(const struct service *s, const struct service_report *target)
 		return target->obstacle;
 	if (m->phase == MOVE_SENDING && get_phase(s, target) != MOVE_RECEIVING)
 		return "the target has ended its copy; see the log there";
-	if (m->phase == MOVE_QUEUED &&
-	    (target->guest & GUEST_LACKS_MEDIUM) != 0)
-		return target->detail;
 	/* Both would keep the guest paused at the switch. */
 	if (m->phase != MOVE_QUEUED && s->disk.silent)
 		return "the source's disk does not answer; see: health";
@@ -255,6 +252,19 @@ await_target(struct service *s, const struct service_report *target)
 		    find_other_move(s, m->peer, PHASES_TARGET));
 }
 
+/* libvirt 9 loses the target's error, whose likely cause the target reports. */
+static const char *
+explain_failure(const struct service *s, const struct task_result *r)
+{
+	const struct service_report *target =
+	    runner_find_report(s, s->report.move.peer);
+
+	return r->status == GUEST_REFUSED && target != NULL &&
+		(target->guest & GUEST_LACKS_MEDIUM) != 0 ?
+	    target->detail :
+	    r->text;
+}
+
 static void
 judge_script(struct service *s, const struct task_result *r)
 {
@@ -273,7 +283,7 @@ judge_script(struct service *s, const struct task_result *r)
 	} else if (r->status == GUEST_COPYING)
 		m->percent = (uint8_t)MIN(strtoul(r->text, NULL, 10), 100UL);
 	else if (m->phase == MOVE_SENDING)
-		fail_move(s, r->text);
+		fail_move(s, explain_failure(s, r));
 }
 
 /* An abort that hangs must not keep a guest that has to end. */

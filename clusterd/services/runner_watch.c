@@ -6,7 +6,8 @@
  * tells whether the guest runs.  No result ends the guest.
  *
  * runner_watch.1  libvirt saves a guest's status at each change of its disks or
- *     state.  A look follows within a tick; the other looks take turns.
+ *     state.  A look follows within a tick, and is repeated until it has an
+ *     answer and the record is written.  The other looks take turns.
  * runner_watch.2  Only a pause for an I/O error is ended, and only with the
  *     persistent lock in EX, with quorum, and while no fence is pending.  A
  *     migration, a hold, a halt and a blocked volume forbid it.
@@ -53,6 +54,9 @@ judge_look(struct service *s, const struct task_result *r)
 	w->next_at =
 	    runner.now + (r->status == GUEST_OK ? GOOD_US : TROUBLE_US);
 	w->has_io_error = r->status == GUEST_IO_ERROR;
+	w->is_urgent &= r->status == GUEST_ERROR || r->status == GUEST_UNKNOWN;
+	if (w->is_urgent)
+		w->next_at = runner.now + RUNNER_TICK_US;
 	if (r->status == GUEST_OK)
 		w->trouble[0] = '\0';
 	else if ((r->status == GUEST_DOWN || w->has_io_error) &&
@@ -68,6 +72,8 @@ take_turn(const struct service *s)
 {
 	const uint64_t at = s->guest.watch.next_at;
 
+	if (s->guest.watch.is_urgent)
+		return runner.now >= at;
 	if (runner.now < MAX(at, runner.watch_at))
 		return false;
 	for (unsigned i = 0; i < runner.n; i++) {
@@ -87,6 +93,7 @@ start_task(struct service *s)
 	const uint64_t stamp = guest_stamp_file(GUEST_STATUS, s->entry);
 
 	if (stamp != w->stamp || w->next_at == 0 || take_turn(s)) {
+		w->is_urgent |= stamp != w->stamp;
 		w->stamp = stamp;
 		w->next_at = runner.now + TROUBLE_US;
 		w->volumes = lock_is_blocked(s->entry) ? "blocked" : "free";
@@ -95,7 +102,6 @@ start_task(struct service *s)
 		task_start(&w->task, TASK_WATCH, s->entry);
 	} else if (w->has_io_error && runner.now >= w->resume_at &&
 	    may_resume(s)) {
-		w->has_io_error = false;
 		w->resume_at = runner.now + TROUBLE_US;
 		task_start(&w->task, TASK_RESUME, s->entry);
 	}
@@ -110,8 +116,10 @@ follow_record(struct service *s)
 	if (!s->held || s->state < SERVICE_RUNNING ||
 	    !guest_read_file(GUEST_UNWRITTEN, s->entry, w->unwritten))
 		w->written_at = runner.now;
-	else if (w->next_at != 0)
-		w->next_at = MIN(w->next_at, runner.now + PROBE_US);
+	else {
+		w->is_urgent = true;
+		w->next_at = MIN(w->next_at, runner.now + TROUBLE_US);
+	}
 	if (runner.now - w->written_at < RECORD_US)
 		w->unwritten[0] = '\0';
 }

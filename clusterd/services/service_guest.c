@@ -66,6 +66,13 @@ list_paths(const struct conf *c, const struct conf_service *s,
 	*paths = NULL;
 }
 
+bool
+guest_is_ready(enum guest_status status)
+{
+	return status == GUEST_OK || status == GUEST_NO_MEDIUM ||
+	    status == GUEST_NO_BASE;
+}
+
 enum guest_status
 guest_examine(const struct conf *c, const struct conf_service *s,
     enum guest_role role, uint64_t timeout_us, char text[SERVICE_TEXT],
@@ -83,7 +90,7 @@ guest_examine(const struct conf *c, const struct conf_service *s,
 		list_paths(c, s, words + 2);
 		status = run_timed(words, timeout_us, text);
 	}
-	if (status != GUEST_OK && status != GUEST_NO_MEDIUM)
+	if (!guest_is_ready(status))
 		return status;
 	*mib = strtoull(text, &doubt, 10);
 	doubt += *doubt == ' ';

@@ -21,6 +21,8 @@ enum guest_status {
 	GUEST_OUTDATED = 15,	/* the XML, by the record of disks */
 	GUEST_DOWN = 16,	/* qemu exists, but serves no client */
 	GUEST_IO_ERROR = 17,	/* ... because of a pause for that */
+	GUEST_NO_BASE = 18,	/* like GUEST_NO_MEDIUM, for a base image */
+	GUEST_REFUSED = 19,	/* of send: libvirt has given no cause */
 	GUEST_USAGE = 64
 };
 
@@ -39,6 +41,7 @@ enum guest_file { GUEST_STATUS, GUEST_DISKS, GUEST_UNWRITTEN, GUEST_FAILURE };
 enum guest_status guest_examine(const struct conf *,
 	    const struct conf_service *, enum guest_role, uint64_t timeout_us,
 	    char text[SERVICE_TEXT], uint64_t *mib);
+bool	 guest_is_ready(enum guest_status);
 /* See guest_watch.sh. */
 enum guest_status guest_watch(const struct conf_service *, const char *volumes,
 	    char text[SERVICE_TEXT]);

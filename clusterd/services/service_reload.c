@@ -227,8 +227,8 @@ judge_guest(const struct conf *c, const struct conf_service *s, char *obstacle)
 	status =
 	    guest_examine(c, s, GUEST_STOPPED, GUESTS_US - spent_us, why, &mib);
 	spent_us += clock_boot_us() - began;
-	if (status != GUEST_OK && status != GUEST_NO_MEDIUM &&
-	    status != GUEST_UNMOUNTED && status != GUEST_UNKNOWN)
+	if (!guest_is_ready(status) && status != GUEST_UNMOUNTED &&
+	    status != GUEST_UNKNOWN)
 		SAY(obstacle, "%s", why);
 }
 

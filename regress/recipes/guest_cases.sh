@@ -37,6 +37,13 @@ has_stayed() {
 	must alpha '! clustershell nodes | grep standby'
 }
 
+move_to() {
+	has_spares web
+	must gamma "clustershell service web move $1"
+	has_booted 0
+	[ "$holder" = "$1" ] || fail "the guest runs on $holder"
+}
+
 begin_copy() {
 	must alpha 'virsh migrate-setspeed web 1'
 	on gamma 'clustershell service web move beta' >"$D/moved" &

@@ -15,13 +15,6 @@
 
 FORMAT=qcow2
 
-move_to() {
-	has_spares web
-	must gamma "clustershell service web move $1"
-	has_booted 0
-	[ "$holder" = "$1" ] || fail "the guest runs on $holder"
-}
-
 # lose_holder [IMAGE]: with an image, the guest must wait until its XML names that.
 lose_holder() {
 	read_disk gamma web
@@ -33,7 +26,7 @@ lose_holder() {
 		name_image "$1"
 		soon gamma 'clustershell service web start'
 	fi
-	soon gamma "clustershell service web | grep running | grep -v $lost"
+	soon gamma "clustershell service web | grep running | grep -vE 'running +$lost'"
 	booted=$((booted + 1))
 	has_booted 0
 	[ "$ticks" -gt "$reached" ] || fail "the counter has fallen from $reached to $ticks"
@@ -141,6 +134,23 @@ try_linked_clone() {
 	commit_snapshot
 	name_image disk
 	must gamma "stat -c %U $G/base | grep -x root"
+}
+
+# This guest only runs its firmware.  A move must leave the variables to qemu's user.
+try_nvram() {
+	cat >"$D/uefi" <<-EOF
+	<domain type='qemu'><name>uefi</name><uuid>$(cat /proc/sys/kernel/random/uuid)</uuid>
+	<memory unit='MiB'>128</memory><features><acpi/></features>
+	<os firmware='efi'><type arch='x86_64' machine='q35'>hvm</type><nvram>$G/vars</nvram></os>
+	<devices><serial type='file'><source path='/var/tmp/serial'/></serial></devices></domain>
+	EOF
+	must alpha "cp $D/uefi $G && install -m 600 /usr/share/OVMF/OVMF_VARS_4M.ms.fd $G/vars &&
+	    clusterd-guest check uefi $G/uefi"
+	edit_config "/^services:/a\\  uefi: {guest: $G/uefi, volumes: [data], nodes: [alpha, beta, gamma]}"
+	has_spares uefi
+	must beta "clustershell service uefi move beta && virsh dumpxml uefi | grep -A 3 '<nvram' &&
+	    virsh domstate uefi | grep running && clustershell service uefi hold &&
+	    virsh destroy uefi && stat -c %U $G/vars | grep qemu && clustershell service uefi stop"
 }
 
 up_hypervisors

@@ -55,6 +55,9 @@ try_unready() {
 try_medium() {
 	must alpha "truncate -s 1M $ISO"
 	add_device "<disk type='file' device='cdrom'><source file='$ISO'/><target dev='hdc'/></disk>"
+	must alpha 'clustershell -c "service web stop; service web start"'
+	booted=$((booted + 1))
+	has_booted 0
 	soon gamma 'clustershell why service web | grep -c "ranks last.*installer.iso" | grep -x 2'
 	refused gamma 'clustershell service web move beta' installer.iso
 	crash_guest beta

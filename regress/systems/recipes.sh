@@ -11,7 +11,8 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
 all='libvirt guest_guide guest_upgrade guests guest_disks guest_health guest_soak
-    proxmox kubernetes samba containers servers guest_slice nfs nfs_service failover lun'
+    guest_mixed proxmox kubernetes samba containers servers
+    guest_slice nfs nfs_service failover lun'
 [ "${1:-}" != -l ] || exec echo "$all"
 # shellcheck disable=SC2086 # several names
 [ $# -gt 0 ] || set -- $all

@@ -64,11 +64,12 @@ struct guest {
 	char text[PATH_MAX];   /* since the last tag */
 	char source[PATH_MAX]; /* of the current device */
 	char type[16];	       /* of that device, unless it has a path */
+	char image[PATH_MAX];  /* a <source> that libvirt would label */
 	char policy[WORD_LEN]; /* its startupPolicy */
 	char bridge[WORD_LEN], port[WORD_LEN];
 	double unit, memory, current_memory; /* in MiB */
 	bool is_spare, is_live;
-	bool readonly, is_cdrom, is_transient, keeps_owner;
+	bool readonly, is_cdrom, is_transient;
 	bool has_hugepages, has_exposed_file;
 	bool has_name, has_uuid, has_nvram, needs_nvram, refused;
 };
@@ -234,7 +235,7 @@ static const char *
 get_source(const char **attributes)
 {
 	static const char *const names[] = { "file", "dev", "dir", "path",
-		"volume", "name" };
+		"volume" };
 
 	for (size_t i = 0; i < NITEMS(names); i++)
 		if (get_attribute(attributes, names[i])[0] != '\0')
@@ -265,7 +266,7 @@ note_storage(struct guest *g, const char **attributes)
 	if (is_at_storage(g)) {
 		g->is_cdrom = has_attribute(attributes, "device", "cdrom");
 		g->readonly = g->is_cdrom;
-		g->is_transient = g->keeps_owner = false;
+		g->is_transient = false;
 		g->source[0] = g->type[0] = '\0';
 		if (strcmp(type,
 			is_at(g, DEVICES "filesystem") ? "mount" : "file") != 0)
@@ -275,9 +276,6 @@ note_storage(struct guest *g, const char **attributes)
 		g->readonly = true;
 	else if (is_at(g, DEVICES "disk/transient"))
 		g->is_transient = true;
-	else if (is_at(g, DEVICES "disk/source/seclabel"))
-		g->keeps_owner |= has_attribute(attributes, "model", "dac") &&
-		    has_attribute(attributes, "relabel", "no");
 	else if (is_at(g, DEVICES "disk/backingStore*/source") &&
 	    get_source(attributes)[0] == '/')
 		print_fact(g, "base", get_source(attributes));
@@ -324,12 +322,10 @@ end_storage(struct guest *g)
 		return;
 	if (g->readonly && path[0] == '/' && !is_at(g, DEVICES "disk"))
 		print_fact(g, "needs", path);
-	else if (g->readonly && path[0] == '/') {
-		if (strcmp(g->policy, "optional") != 0)
-			print_fact(g, g->is_cdrom ? "medium" : "reads", path);
-		if (!g->keeps_owner)
-			(void)note_exposure(g, path);
-	} else if (!g->readonly && g->type[0] != '\0')
+	else if (g->readonly && path[0] == '/' &&
+	    strcmp(g->policy, "optional") != 0)
+		print_fact(g, g->is_cdrom ? "medium" : "reads", path);
+	else if (!g->readonly && g->type[0] != '\0')
 		refuse(g,
 		    "the guest writes to a disk of the type %s, outside the service's volumes: use type='file' and a path on a volume",
 		    g->type);
@@ -379,6 +375,12 @@ note_needs(struct guest *g, const char **attributes)
 
 	g->unit = parse_unit(get_attribute(attributes, "unit"));
 	g->has_hugepages |= is_at(g, "/domain/memoryBacking/hugepages");
+	if (is_at(g, DEVICES "disk*/source"))
+		(void)strlcpy(g->image, get_source(attributes), PATH_MAX);
+	if (is_at(g, DEVICES "disk*/source/seclabel") &&
+	    has_attribute(attributes, "model", "dac") &&
+	    has_attribute(attributes, "relabel", "no"))
+		g->image[0] = '\0';
 	if (is_at(g, "/domain/sysinfo/entry"))
 		g->has_exposed_file |=
 		    note_exposure(g, get_attribute(attributes, "file"));
@@ -402,7 +404,8 @@ end_needs(struct guest *g)
 	/* No element keeps libvirt from labelling these files. */
 	static const char *const labelled[] = { "/domain/os/kernel",
 		"/domain/os/initrd", "/domain/os/dtb", "/domain/os/shim",
-		"/domain/os/acpi/table", "/domain/devices/memory/source/path" };
+		"/domain/os/acpi/table", "/domain/devices/pstore/path",
+		"/domain/devices/memory/source/path" };
 	char text[2 * WORD_LEN];
 
 	for (size_t i = 0; i < NITEMS(labelled); i++)
@@ -413,6 +416,8 @@ end_needs(struct guest *g)
 	if ((is_at(g, DEVICES "emulator") || is_at(g, "/domain/os/loader")) &&
 	    g->text[0] == '/')
 		print_fact(g, "needs", g->text);
+	if (is_at(g, DEVICES "disk*/source"))
+		(void)note_exposure(g, g->image);
 	if (is_at(g, "/domain/memory"))
 		g->memory = strtod(g->text, NULL) * g->unit;
 	if (is_at(g, "/domain/currentMemory"))

@@ -366,7 +366,7 @@ record_body() {
 	atf_check "$GUEST" stop web-1
 	atf_check -o match:Read-only cat $STATE/unwritten
 	atf_check mount -o remount,rw "$VOLUME"
-	atf_check "$GUEST" flush web-1
+	atf_check -o match:/dev/b "$GUEST" flush web-1
 	atf_check test ! -e $STATE/unwritten
 	atf_check -s exit:1 -e match:'written to /dev/b' "$GUEST" start web-1
 	atf_check -o match:'written to /dev/b' cat $STATE/error
@@ -402,8 +402,9 @@ needs_body() {
 	spare|1|eth9 is missing|<interface type='direct'><source dev='eth9'/></interface>
 	spare|1|inactive|<interface><source network='no'/></interface>
 	spare|1|br9 is missing|<interface><source network='yes'/></interface>
-	spare|13|^32 .*without /a|<disk device='cdrom'><source file='/a'/></disk>
+	spare|13|^32 .*CD-ROM /a|<disk device='cdrom'><source file='/a'/></disk>
 	spare|0|^32 $|<disk device='cdrom'><source file='/a' startupPolicy='optional'/></disk>
+	spare|0|^32 $|<disk type='network' device='cdrom'><source protocol='https' name='/a'/></disk>
 	spare|1|/a is missing|<disk><source file='/a'/><readonly/></disk>
 	spare|1|cannot read|<disk device='cdrom'><source file='/run/private'/></disk>
 	spare|1|/k is missing||<os><kernel>/k</kernel></os>
@@ -435,7 +436,7 @@ needs_body() {
 	write_xml
 	sed -i "s|</disk>|<backingStore><source file='/base'/></backingStore>&|" booted
 	atf_check "$GUEST" watch web-1 free
-	tests spare 1 '/base is missing'
+	tests spare 18 '/base is missing'
 	tests stopped 0 .
 }
 
@@ -460,7 +461,12 @@ labels_body() {
 	sed -i "s|</devices>|$medium&|" booted
 	set_phase sending 2
 	sends 2 1 'another user can replace'
+	cp $STATE/xml booted
+	sed -i "s|</disk>|<backingStore><source file='$VOLUME/own/file'/></backingStore>&|" booted
+	set_phase sending 4
+	sends 4 1 'another user can replace'
 	point booted own/file
+	echo 'rm on.dumpxml; false' >on.dumpxml
 	set_phase arrived 3
 	atf_check -e match:'another user' "$GUEST" start web-1
 	atf_check -o inline:'0\n' stat -c %u "$VOLUME/own/file"
@@ -474,6 +480,8 @@ watch_body() {
 	mkdir /sys/class/net/vnet0
 	atf_check -s exit:16 -e match:'ip link set vnet0 master br0' "$GUEST" watch web-1 free
 	mkdir /sys/class/net/vnet0/master
+	atf_check "$GUEST" watch web-1 free
+	echo 'echo error: internal error' >on.domcontrol
 	atf_check "$GUEST" watch web-1 free
 	: >calls
 	echo 'echo "occupied (12.345s)"' >on.domcontrol

@@ -136,7 +136,7 @@ begin_copy(unsigned service, struct machine *target)
 	struct qemu *q = &farm.here->qemus[service];
 
 	if (q->state != QEMU_RUNS || !target->on || target->is_unreachable ||
-	    target->qemus[service].state != QEMU_NONE)
+	    target->lacks_medium || target->qemus[service].state != QEMU_NONE)
 		return;
 	/* runner_move.6 */
 	EACH_MACHINE(m)
@@ -164,7 +164,7 @@ await_copy(const struct qemu *q, char *out, size_t size)
 	(void)strlcpy(out, is_copying(q) ? "50" : "virsh has failed", size);
 	if (is_copying(q))
 		return GUEST_COPYING;
-	return q->copy == COPY_OK ? GUEST_OK : GUEST_ERROR;
+	return q->copy == COPY_OK ? GUEST_OK : GUEST_REFUSED;
 }
 
 /*
@@ -204,7 +204,7 @@ test_node(unsigned service, const char *role, char *out, size_t size)
 	    m->qemus[service].state != QEMU_RUNS);
 	if (farm.here->libvirt_is_down)
 		return GUEST_ERROR;
-	if (flaw != GUEST_OK && !is_spare) {
+	if (flaw != GUEST_OK && is_spare == (flaw == GUEST_NO_BASE)) {
 		(void)strlcpy(out, "a flaw", size);
 		return flaw;
 	}

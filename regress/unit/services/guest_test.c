@@ -305,7 +305,10 @@ expect_lasting_pause(enum guest_status cause)
 CASE(paused)
 {
 	begin(WEB_ENTRY);
+	alpha->libvirt_is_down = true;
 	pause_guest(GUEST_DOWN);
+	farm_run(1500 * MS);
+	alpha->libvirt_is_down = false;
 	AWAIT(2 * SECOND, has_finding(ALPHA, GUEST_IS_DOWN));
 	expect_lasting_pause(GUEST_DOWN);
 
@@ -352,6 +355,14 @@ CASE(record)
 	REQUIRE(cluster_get_report(WEB, ALPHA).guest == GUEST_KEEPS_RECORD);
 	migrate(WEB, BETA);
 	SOON(rests_on(WEB, BETA));
+
+	/* A missing base bars a spare only while a holder lists it. */
+	web->flaw = GUEST_NO_BASE;
+	AWAIT(MINUTE,
+	    cluster_get_report(WEB, ALPHA).obstacle[0] != '\0' &&
+		cluster_get_report(WEB, GAMMA).obstacle[0] != '\0');
+	farm_power_off(beta);
+	SOON(rests_on(WEB, ALPHA));
 }
 
 /* A doubt orders the spares, but bars neither a failover nor a cold move. */
