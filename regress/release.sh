@@ -44,8 +44,10 @@ list_faults() (
 	cd "$1" && run=${1##*/} || exit 1
 	set -- kyua-*.log
 	[ -e "$1" ] || set -- output
+	# An attempt without a status was interrupted, and kyua with it.
+	[ -e status ] && excuse='^$' || excuse='broken: kyua has failed$'
 	grep -ahE -e '  ->  (failed|broken|skipped)' -e '^(failed|skipped):? ' "$@" |
-	    sed "s/^/${run#*-}: /" | grep -avEf "$dir/skips"
+	    sed "s/^/${run#*-}: /" | grep -avE -e "$excuse" -f "$dir/skips"
 	[ ! -e error ] || cat error
 )
 
@@ -59,7 +61,8 @@ run_part() {
 	{
 		RELEASE_RUN=$run "$@" 2>&1 </dev/null
 		echo $? >"$run/status"
-	} | tee "$run/output" && read -r status <"$run/status" || die "$run cannot be written"
+	} | tee "$run/output" && read -r status <"$run/status" ||
+	    die "$name was killed, or $run cannot be written"
 	if [ -n "$(list_faults "$run")" ]; then
 		return
 	elif [ "$status" = 0 ]; then

@@ -272,6 +272,13 @@ release_parts_body() {
 	atf_check -s exit:1 -e match:regress/new $release
 	commit_all
 	ends 0 "$commit: 0 parts passed, 0 failed, 3 left; failed attempts: 0" $release none
+
+	# kyua fails at an interrupt, but no case has failed then.
+	echo 'echo "kyua-net  ->  broken: kyua has failed"; kill $PPID' >a
+	atf_check -s exit:1 -o ignore -e ignore $release a
+	ends 0 "$commit: 0 parts passed, 0 failed, 3 left; failed attempts: 0" $release none
+	echo 'echo "kyua-net  ->  broken: kyua has failed"' >a
+	ends 1 "$commit: 0 parts passed, 1 failed, 2 left; failed attempts: 1" $release a
 }
 
 atf_test_case release_list
