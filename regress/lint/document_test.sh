@@ -86,7 +86,8 @@ release_notes_body() {
 }
 
 # Each release has its date, the newest comes first, and each but the first begins
-# with the checks for an upgrade.  Only the tree's own version may be unreleased.
+# with its fixed losses or the checks for an upgrade.
+# Only the tree's own version may be unreleased.
 atf_test_case release_order
 release_order_body() {
 	grep '^## ' $SRC/CHANGES.md >headings
@@ -96,6 +97,7 @@ release_order_body() {
 	atf_check -s exit:1 grep -vxE '## [0-9.]+ \([0-9]{4}(-[0-9]{2}){2}\)' released
 	atf_check -o empty awk '/^## / { release = $2; next }
 	    NF && release != "" && release != "0.1.0" &&
+	    $0 != "**Losses of data or service that are fixed**" &&
 	    $0 != "**Check when you upgrade**" { print release }
 	    NF { release = "" }' $SRC/CHANGES.md
 }
