@@ -43,6 +43,7 @@ struct glockd {
 	enum glock_type		 next_type;	/* the round continues at this glock */
 	uint64_t		 next_number;
 	uint64_t		 quiet_until;	/* us: about refused requests */
+	uint64_t		 read_at;	/* us: I4 of inode.c */
 	bool			 paused;	/* demotions wait */
 	bool			 dropped;	/* no request may follow */
 	bool			 inline_work;	/* the timer fiber demotes */

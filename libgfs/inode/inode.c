@@ -9,7 +9,11 @@
  * I2  valid implies that the inode's lock has been held since the dinode was
  *     read;
  * I3  an inode that is not valid may have been freed, and its block may be
- *     anything by now: it is read only when iopen.c allows it.
+ *     anything by now: it is read only when iopen.c allows it;
+ * I4  a mount that has read no dinode for IDLE_US first tests its disk, before
+ *     it takes back the lock of a file.  With a silent disk it would keep that
+ *     lock from the file's user, such as a guest whose migration has been
+ *     aborted.
  */
 
 #include <dirent.h>
@@ -23,6 +27,8 @@
 #include "inode.h"
 #include "ops.h"
 #include "unlinked.h"
+
+#define IDLE_US UINT64_C(2000000)
 
 struct ginode *
 inode_find(struct gfs *fs, uint64_t addr)
@@ -92,7 +98,9 @@ inode_forget(struct ginode *ip)
 	glock_lend(ip->gl, GLS_UN);
 }
 
-/* One that was made without a name may get one while somebody tries to free it. */
+/*
+ * One that was made without a name may get one while somebody tries to free it.
+ */
 int
 inode_await(struct ginode *ip)
 {
@@ -335,6 +343,23 @@ inode_locked(struct ginode *ip, enum glock_state state, unsigned flags)
 	return error;
 }
 
+/* I4.  An error is an answer, which the read of the dinode will get too. */
+static void
+await_disk(const struct ginode *ip, unsigned flags)
+{
+	struct gfs *fs = ip->fs;
+	void *block;
+
+	if (ip->valid || !ip->ceded || !inode_is(ip, S_IFREG) ||
+	    (ip->diskflags & GFS2_DIF_SYSTEM) != 0 ||
+	    (flags & (GLF_TRY | GLF_TRY_1CB)) != 0 || fs->withdrawn ||
+	    env_now(fs->env) < fs->glockd->read_at + IDLE_US ||
+	    (block = dev_alloc(DEV_ALIGN)) == NULL)
+		return;
+	(void)dev_read(fs->dev, OD_SB_OFFSET, block, DEV_ALIGN);
+	dev_free(block);
+}
+
 int
 inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
     struct gholder *gh)
@@ -342,6 +367,7 @@ inode_lock(struct ginode *ip, enum glock_state state, unsigned flags,
 	int error;
 
 	gholder_init(gh);
+	await_disk(ip, flags);
 	for (;;) {
 		if (ip->gone)
 			return ESTALE;
@@ -523,6 +549,7 @@ inode_refresh(struct ginode *ip)
 	error = inode_bh(ip, &bh);
 	if (error != 0)
 		return error;
+	fs->glockd->read_at = env_now(fs->env);
 	od = dinode_decode(&di, bh->data, fs->bsize, ip->addr, fs->max_height);
 	cache_put(bh);
 	if (od != OD_OK)

@@ -363,8 +363,49 @@ ATF_TC_BODY(no_lock, tc)
 	vol_fsck(IMG);
 }
 
+/* The other node writes while this node's first read has no answer. */
+static int
+stall_read(void *ip, enum io_op op, uint64_t off, const void *buf, size_t len)
+{
+	const struct glock *gl = ((struct ginode *)ip)->gl;
+
+	dev_set_hook(t.fs[1]->dev, NULL, NULL);
+	ATF_REQUIRE(op == IO_READ && TAILQ_EMPTY(&gl->holders));
+	ATF_REQUIRE_EQ(0, call_write(t.fs[0]));
+	k.ended = true;
+	return 0;
+}
+
+static void
+stat_without_disk(void *arg)
+{
+	struct ginode *ip;
+	struct stat st;
+
+	up();
+	make(t.fs[0], "old", 100);
+	ATF_REQUIRE_EQ(0, file(t.fs[1], "old", &ip));
+	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
+	ATF_REQUIRE_EQ(0, call_write(t.fs[0]));
+	env_sleep(vol_env(), 3000000);
+	dev_set_hook(t.fs[1]->dev, stall_read, ip);
+	ATF_REQUIRE_EQ(0, gfs_getattr(ip, &st));
+	ATF_REQUIRE(k.ended && st.st_size == LARGE);
+	gfs_iput(ip);
+	down();
+}
+
+/* I4 of inode.c */
+ATF_TC_WITHOUT_HEAD(no_disk);
+ATF_TC_BODY(no_disk, tc)
+{
+	vol_make(IMG, 64, 4096, NODES);
+	vol_run(stat_without_disk, NULL);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, no_disk);
 	ATF_TP_ADD_TC(tp, whole_or_not);
 	ATF_TP_ADD_TC(tp, no_lock);
 	return atf_no_error();
