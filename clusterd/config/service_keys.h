@@ -22,9 +22,9 @@
  * service_keys.7  Both values have a fixed size, so a full store accepts each
  *     change.  Version 0.3.0 writes them without their tails.
  * service_keys.8  No spare locks while a member has the copy of a guest.
- * service_keys.9  A spare with a doubt about a guest ranks after the others, and
- *     one without the memory last, unless a cold move names it.  Version 0.5.0
- *     would choose another node, so such a member suspends this rule.
+ * service_keys.9  A spare with a doubt about a guest ranks after the others,
+ *     and one without the memory last, unless a cold move names it.  Version
+ *     0.5.0 would choose another node, so such a member suspends this rule.
  *
  * clusterd-protocol(7), section 8.8.
  */
@@ -88,7 +88,7 @@ enum move_phase {
 #define PHASES_SOURCE	(PHASE(OFFERED) | PHASE(SENDING) | PHASE(ABORTING) | \
 			    PHASE(COPIED))
 #define PHASES_TARGET	(PHASE(ASKING) | PHASE(RECEIVING) | PHASE(ARRIVED))
-#define PHASES_AT_REST	(PHASE(NONE) | PHASE(SENT) | PHASE(FAILED) | PHASE(DONE))
+#define PHASES_AT_REST (PHASE(NONE) | PHASE(SENT) | PHASE(FAILED) | PHASE(DONE))
 #define IS_IN(value, set) (((set) >> (value) & 1) != 0)
 
 struct service_move {
@@ -162,7 +162,7 @@ struct service_report {
 	struct service_move move;
 	enum reason	 reason;	/* of the obstacle */
 	uint8_t		 guest;		/* enum guest_finding */
-	char		 detail[SERVICE_TEXT];	/* cut to the room that is left */
+	char		 detail[SERVICE_TEXT];	/* cut to fit */
 };
 
 struct service_member {

@@ -19,9 +19,9 @@
  *     So no third node starts the guest, and a lost node needs its fence.
  * runner_move.2  A node has the permit only with EX.  Otherwise an operator's
  *     start on the source could change the disk after the copy.
- * runner_move.3  The source reports SENT only if the copy is complete, by virsh's
- *     success or by guest_move.1, and a release has then emptied the slice.  An
- *     abort is only a request: a copy that completes wins.
+ * runner_move.3  The source reports SENT only if the copy is complete, by
+ *     virsh's success or by guest_move.1, and a release has then emptied the
+ *     slice.  An abort is only a request: a copy that completes wins.
  * runner_move.4  The copy stays paused until that report, and until EX.  The
  *     target has had its lock without a gap since its slice was empty.
  * runner_move.5  A later command aborts the migration, and takes effect on both

@@ -103,7 +103,8 @@ try_moved_overlay() {
 }
 
 try_pivot_and_stop() {
-	must alpha "virsh blockcopy web vda $G/new --wait --pivot && clustershell service web stop"
+	must alpha "virsh blockcopy web vda $G/new --transient-job --wait --pivot &&
+	    clustershell service web stop"
 	refused gamma 'clustershell service web start' 'written to'
 	must gamma "mv $G/new $G/disk && rm $XML.disks"
 	soon gamma 'clustershell service web start'

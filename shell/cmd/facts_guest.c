@@ -10,7 +10,7 @@
  *   owner             OWNER, unless the XML names a user for qemu
  *   file              a real path that must be given to that owner
  *   disk, base        a writable disk or a backing file, as the XML names it
- *   needs, reads      a path that must exist; one that qemu must be able to read
+ *   needs, reads      a path that must exist; one that qemu must read
  *   medium            the same for a CD-ROM, which is left out if it is missing
  *   exposed           a file that breaks facts_guest.4, if libvirt labels it
  *   interface, network, port
@@ -590,8 +590,8 @@ parse_file(struct guest *g)
 }
 
 /*
- * facts_guest.2 to 4.  With an exposed file libvirt must label nothing, and then
- * it refuses the labels of devices.
+ * facts_guest.2 to 4.  With an exposed file libvirt must label nothing, and
+ * then it refuses the labels of devices.
  */
 static void
 print_result(struct guest *g)

@@ -168,8 +168,8 @@ await_copy(const struct qemu *q, char *out, size_t size)
 }
 
 /*
- * The switch cannot be aborted, nor the job of a libvirt that has dropped virsh.
- * COPY_OK stands for the lines in libvirt's log: guest_move.1.
+ * The switch cannot be aborted, nor the job of a libvirt that has dropped
+ * virsh.  COPY_OK stands for the lines in libvirt's log: guest_move.1.
  */
 static int
 abort_copy(unsigned service)

@@ -238,7 +238,7 @@ CASE(lost_answer)
 	farm_end();
 }
 
-/* libvirt completes the copy after virsh has failed, and so despite the abort. */
+/* libvirt completes the copy after virsh has failed, despite the abort. */
 CASE(dropped_virsh)
 {
 	begin(WEB_ENTRY);
