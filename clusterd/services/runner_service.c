@@ -264,8 +264,8 @@ update_readiness(struct service *s)
 	const char *why = s->unread[0] != '\0' ? s->unread : find_bar(s);
 
 	if (why == NULL && s->disk.silent && !is_holder(s)) /* runner.12 */
-		why =
-		    "the disk of a volume does not answer; check that node's paths to the disk";
+		why = "the disk of a volume does not answer; check that "
+		      "node's paths to the disk";
 	if (why == NULL)
 		why = guest_find_obstacle(s);
 	if (why == NULL && is_holder(s))

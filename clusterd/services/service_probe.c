@@ -332,7 +332,7 @@ must_start(const struct conf *c, const struct conf_service *s, uint64_t paused,
 	return true;
 }
 
-/* A stop of the target would also end the units that an operator has started. */
+/* A stop of the target would also end the units of an operator. */
 void
 units_undo_start(const struct conf_service *s)
 {

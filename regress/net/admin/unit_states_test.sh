@@ -149,7 +149,7 @@ for_units() {
 		{ on alpha "u=$u; $1"; echo $? >"status.$u"; } &
 		pids="$pids $!"
 	done
-	for pid in $pids; do wait "$pid"; done
+	for pid in $pids; do wait "$pid" || atf_fail "a status was not recorded"; done
 }
 
 for_node() {
@@ -242,7 +242,7 @@ service_body() {
 service_cleanup() { cleanup; }
 
 atf_test_case node cleanup
-node_head() { needs 1500 /lib/systemd/systemd; }
+node_head() { needs 2400 /lib/systemd/systemd; }
 node_body() {
 	start_pair node "$KINDS"
 	install_newer

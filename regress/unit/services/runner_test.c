@@ -11,140 +11,7 @@
 #include <stdio.h>
 
 #include "regress/rig/services/farm.h"
-
-#define ENTRY(keys)                                                            \
-	"db: {unit: db, address: 10.0.0.50/24, stop_timeout: 3s, " keys "}"
-#define PLAIN	ENTRY("volumes: [data]")
-#define FENCING ENTRY("volumes: [data], on_stuck: fence")
-#define CHECKED ENTRY("volumes: [data], check: [/bin/true]")
-#define PAIR	PLAIN ", web: {unit: web}"
-
-#define SOON(fact) AWAIT(20 * SECOND, fact)
-#define QUIET_US   (6 * SECOND)
-
-#define CASE(name)                                                             \
-	ATF_TC_WITHOUT_HEAD(name);                                             \
-	ATF_TC_BODY(name, tc)
-
-enum {
-	DB,
-	WEB
-};
-
-static struct machine *const alpha = &farm.machines[ALPHA];
-static struct machine *const beta = &farm.machines[BETA];
-static struct unit *const db = &farm.machines[ALPHA].units[DB];
-static struct unit *const web = &farm.machines[ALPHA].units[WEB];
-
-static bool
-is_in(unsigned service, unsigned machine, enum service_state state)
-{
-	return cluster_get_report(service, machine).state == state;
-}
-
-static bool
-runs_on(unsigned service, unsigned machine)
-{
-	return is_in(service, machine, SERVICE_RUNNING) &&
-	    farm_has_work(&farm.machines[machine], service);
-}
-
-static bool
-have_all_stored(unsigned service)
-{
-	for (unsigned i = 0; i < MACHINES; i++)
-		if (farm.machines[i].member && !farm.machines[i].isolated &&
-		    cluster_get_report(service, i).serial !=
-			cluster_get_wish(service).serial)
-			return false;
-	return true;
-}
-
-static void
-begin(const char *services)
-{
-	farm_begin(services);
-	for (unsigned i = 0; i < farm.conf->nservices; i++)
-		SOON(runs_on(i, ALPHA));
-	farm_run(3 * SECOND);
-	farm_explore(true);
-}
-
-/* Like the commands of 0.4.0, whose start ends a pause at once. */
-static void
-command(unsigned service, enum wish_verb verb, enum wish_pause pause,
-    unsigned to)
-{
-	struct service_wish wish = cluster_get_wish(service);
-
-	wish.command = wish.serial = farm.now;
-	wish.verb = verb;
-	wish.pause = pause;
-	wish.keeper = ALPHA + 1;
-	wish.resume = RESUME_NONE;
-	if (verb == WISH_MOVE)
-		wish.node = (uint16_t)(to + 1);
-	if (verb == WISH_START)
-		wish.fenced = 0;
-	farm.rests[service] &= verb == WISH_STOP;
-	cluster_put_wish(service, &wish);
-	SOON(have_all_stored(service));
-	farm.rests[service] = verb == WISH_STOP;
-}
-
-static void
-start(unsigned service)
-{
-	command(service, WISH_START, PAUSE_NONE, NOWHERE);
-}
-
-static void
-move_db(unsigned to)
-{
-	command(DB, WISH_MOVE, PAUSE_NONE, to);
-}
-
-static void
-set_standby(struct machine *m, bool on)
-{
-	(void)strlcpy(m->orders.leave, on ? "standby" : "",
-	    sizeof(m->orders.leave));
-	farm_wake(m);
-}
-
-static void
-stop_by_hand(struct unit *u)
-{
-	systemd_add_job(alpha, u, JOB_STOP);
-	farm.rests[u->service] = true;
-	farm_run(MS);
-}
-
-static void
-start_by_hand(struct unit *u)
-{
-	farm.rests[u->service] = false;
-	systemd_add_job(alpha, u, JOB_START);
-	farm_run(MS);
-}
-
-static void
-await_halt(void)
-{
-	SOON(cluster_get_wish(DB).pause == PAUSE_HALT && have_all_stored(DB));
-}
-
-/* The keys are lost, and only the stored wishes remain. */
-static void
-restart_cluster(void)
-{
-	EACH_MACHINE(m)
-	farm_power_off(m);
-	farm_run(3 * SECOND);
-	memset(farm.keys, 0, sizeof(farm.keys));
-	EACH_MACHINE(m)
-	farm_boot(m);
-}
+#include "regress/rig/services/farm_operator.h"
 
 CASE(cold_start)
 {
@@ -408,26 +275,6 @@ CASE(hold)
 }
 
 static void
-ask_resume(void)
-{
-	struct service_wish wish = cluster_get_wish(DB);
-
-	wish.command = wish.serial = farm.now;
-	wish.resume = RESUME_ASKED;
-	farm.rests[DB] = false;
-	cluster_put_wish(DB, &wish);
-}
-
-/* Returns whether alpha has ended the pause. */
-static bool
-resume(void)
-{
-	ask_resume();
-	AWAIT(11 * MINUTE, cluster_get_wish(DB).resume != RESUME_ASKED);
-	return cluster_get_wish(DB).verb == WISH_START;
-}
-
-static void
 expect_failed_resume(enum wish_pause pause)
 {
 	REQUIRE(!resume());
@@ -622,20 +469,6 @@ CASE(first_check)
 	farm_run(SECOND);
 	REQUIRE(!cluster_get_report(DB, BETA).unchecked);
 	farm_end();
-}
-
-static void
-suffer_trouble(const char *fs, const char *kind, const char *cause, uint64_t us)
-{
-	static struct cl_field row[] = { { .name = "fs" }, { .name = "kind" },
-		{ .name = "cause" } };
-
-	(void)strlcpy(row[0].str, fs, sizeof(row[0].str));
-	(void)strlcpy(row[1].str, kind, sizeof(row[1].str));
-	(void)strlcpy(row[2].str, cause, sizeof(row[2].str));
-	farm.trouble = row;
-	farm_run(us);
-	farm.trouble = NULL;
 }
 
 /* The server notices the stray one only after the thaw. */
@@ -855,113 +688,6 @@ CASE(fence_refused)
 	farm_end();
 }
 
-/* runner.12, with a busy mount and with an idle one. */
-CASE(silent_spare)
-{
-	begin(PAIR ", wiki: {unit: wiki, volumes: [data]}");
-	farm_explore(false);
-	beta->disk_silent = alpha->disk_stalls = true;
-	farm_run(MINUTE);
-	REQUIRE(runs_on(DB, ALPHA) && db->runs == 1);
-	set_standby(alpha, true);
-	SOON(runs_on(DB, GAMMA) && runs_on(WEB, BETA) && runs_on(2, GAMMA));
-	set_standby(alpha, false);
-	farm_power_off(&farm.machines[GAMMA]);
-	farm_run(MINUTE);
-	REQUIRE(cluster_is_free(DB));
-	alpha->disk_stalls = false;
-	SOON(runs_on(DB, ALPHA) && runs_on(2, ALPHA));
-	farm_end();
-}
-
-/* A mount reports a lock 11 seconds after the kill of the first check. */
-CASE(late_report)
-{
-	begin(ENTRY("volumes: [data], check: [/bin/true], check_interval: 1s"));
-	farm_explore(false);
-	alpha->check_hangs = true;
-	farm_run(13 * SECOND);
-	suffer_trouble("data", "waits", WAIT_PEER_LOCK, MINUTE);
-	REQUIRE(runs_on(DB, ALPHA));
-	SOON(runs_on(DB, BETA));
-	farm_end();
-}
-
-/* The operator has started the first unit, and the command the second. */
-CASE(undone_resume)
-{
-	begin(
-	    "db: {unit: [db, web], check: [/bin/true], check_interval: 1s, start_timeout: 20s}");
-	farm_explore(false);
-	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
-	stop_by_hand(web);
-	web->stop_us = 2 * SECOND;
-	alpha->check_fails = true;
-	farm_explore(true);
-	REQUIRE(!resume() && !web->works && db->works && db->runs == 1);
-	farm_explore(false);
-
-	/* A second command overtakes the first, and ends at start_timeout. */
-	web->start_us = MINUTE;
-	ask_resume();
-	farm_run(QUIET_US);
-	REQUIRE(!resume() && !web->works && db->works);
-
-	web->start_us = 0;
-	start_by_hand(web);
-	REQUIRE(!resume() && web->works && db->works);
-	farm_end();
-}
-
-/* No probe sees the restart, which follows two failed checks. */
-CASE(unseen_restart)
-{
-	begin(CHECKED);
-	farm_explore(false);
-	alpha->check_fails = true;
-	AWAIT(MINUTE, alpha->failed_checks == 2);
-	stop_by_hand(db);
-	start_by_hand(db);
-	farm_run(25 * SECOND);
-	REQUIRE(runs_on(DB, ALPHA) && cluster_get_report(DB, ALPHA).unchecked);
-	SOON(runs_on(DB, BETA));
-	farm_end();
-}
-
-CASE(held_restart)
-{
-	begin(CHECKED);
-	farm_explore(false);
-	command(DB, WISH_STOP, PAUSE_HOLD, NOWHERE);
-	stop_by_hand(db);
-	farm_run(QUIET_US);
-	start_by_hand(db);
-	SOON(runs_on(DB, ALPHA));
-	REQUIRE(!cluster_get_report(DB, ALPHA).unchecked);
-	farm_end();
-}
-
-/* A long start, and then a long stop, each cancel a probe. */
-CASE(cancelled_probe)
-{
-	begin("db: {unit: db, stop_timeout: 5m}");
-	farm_explore(false);
-	stop_by_hand(db);
-	await_halt();
-	db->start_us = db->stop_us = 2 * MINUTE;
-	for (unsigned i = 0; i < 2; i++) {
-		alpha->systemd_hangs = true;
-		farm_run(QUIET_US);
-		alpha->systemd_hangs = false;
-		command(DB, i == 0 ? WISH_START : WISH_STOP, PAUSE_NONE,
-		    NOWHERE);
-		farm_run(90 * SECOND);
-		REQUIRE(!cluster_get_report(DB, ALPHA).stale);
-		farm_run(MINUTE);
-	}
-	farm_end();
-}
-
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, cold_start);
@@ -994,11 +720,5 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, proofs);
 	ATF_TP_ADD_TC(tp, fence_once);
 	ATF_TP_ADD_TC(tp, fence_refused);
-	ATF_TP_ADD_TC(tp, silent_spare);
-	ATF_TP_ADD_TC(tp, late_report);
-	ATF_TP_ADD_TC(tp, undone_resume);
-	ATF_TP_ADD_TC(tp, unseen_restart);
-	ATF_TP_ADD_TC(tp, held_restart);
-	ATF_TP_ADD_TC(tp, cancelled_probe);
 	return atf_no_error();
 }
