@@ -47,6 +47,8 @@ run_cases() (
 	: >"$results.report"
 	set -- kyua -v parallelism="$width" test -k "$build/regress/Kyuafile" \
 	    -r "$results.db" "$@"
+	# kyua holds its last result back until the next one, so a kill would lose it.
+	[ -z "${resumes:-}" ] || set -- python3 "$here/line_buffered.py" "$@"
 	[ -z "${TIMES_FILE:-}" ] ||
 	    set -- sh "$here/timed.sh" "$TIMES_FILE" "lane ${results##*/kyua-}" "$@"
 	"$@" >"$results.log"

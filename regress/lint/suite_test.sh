@@ -199,7 +199,7 @@ commit_all() {
 # release_tree LINE...: a checkout with these lines in release-parts.sh.
 release_tree() {
 	mkdir -p regress
-	cp "$SRC/regress/release.sh" regress
+	cp "$SRC/regress/release.sh" "$SRC/regress/line_buffered.py" regress
 	printf '%s\n' "$@" >regress/release-parts.sh
 	printf '%s\n' '# An empty line accepts nothing.' '' 'skipped.*: agreed' >regress/release-skips
 	printf '%s\n' '/*' '!/regress' '!/.gitignore' >.gitignore
@@ -217,25 +217,32 @@ has_run() {
 atf_test_case release_cases
 release_cases_head() {
 	atf_set descr "a killed release.sh repeats no passed case, and hides no failure"
-	atf_set require.progs git
+	atf_set require.progs "git python3"
 }
 release_cases_body() {
 	tree two
 	program net/c_test step1 step2 step3 step4 step5
 	program unit/b_test one step_guest
 	echo net/c_test:step1 >regress/sanitized
-	release_tree "part suite env LABS=1 sh regress/check.sh $PWD/build full"
+	release_tree "part suite env LABS=2 sh regress/check.sh $PWD/build full"
 	echo 'atf_fail by chance' >step2.sh
 	echo 'atf_skip no tool' >step3.sh
-	echo "kill -KILL -\$(cat $PWD/group)" >step4.sh
+	# The last result before the kill must reach the log too.
+	cat >step4.sh <<-EOF
+	for _ in \$(seq 600); do
+		[ \$(grep -c -e '->  [a-z]' $PWD/build/release/*/runs/*/kyua-net.log) != 4 ] || break
+		sleep 0.1
+	done
+	kill -KILL -\$(cat $PWD/group)
+	EOF
 	! setsid -w sh -c "echo \$\$ >group; exec $release" || atf_fail "the run was not killed"
-	has_run 'step1 step2 step3 step4'
+	has_run 'step1 step2 step3 step4 step5'
 	atf_check flock "build/release/$commit" true
 
 	# step1 has not yet run with sanitizers.
 	rm step2.sh step4.sh
 	ends 1 "$commit: 0 parts passed, 1 failed, 0 left; failed attempts: 2" $release
-	has_run 'step1 step2 step3 step4 step5 step_guest'
+	has_run 'step1 step2 step3 step4 step_guest'
 	atf_check -o match:'^lane rest-guests' cat out
 	echo 'atf_skip agreed' >step3.sh
 	ends 0 "$commit: 1 parts passed, 0 failed, 0 left; failed attempts: 2" $release
