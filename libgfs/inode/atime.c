@@ -14,7 +14,8 @@
  * atime.3  The fiber takes the glock only if it is free at the answer, so it
  *     overwrites no time that a program has set after the read.
  * atime.4  No time is due while the array refuses writes, since the glock could
- *     not leave EX.  An update waits neither for a commit nor for dirty data.
+ *     not leave EX.  Nor is one due while the log is full.  An update waits
+ *     neither for a commit nor for dirty data.
  */
 
 #include "libgfs/journal/log.h"
@@ -72,7 +73,7 @@ gfs_atime_due(const struct ginode *ip)
 		return false;
 	if (fs->opts.strictatime)
 		return true;
-	if (fs->held.n > 0) /* atime.4 */
+	if (fs->held.n > 0 || trans_log_is_full(fs)) /* atime.4 */
 		return false;
 	if (ip->gl->state != GLS_EX && fs->lmops->clustered(fs->lm))
 		return is_old && may_try_lock(ip);

@@ -41,6 +41,8 @@ int	 log_thaw(struct gfs *);
 int	 trans_begin(struct gfs *, unsigned blocks, unsigned revokes);
 /* The same for the times of one dinode; it does not wait for other writers. */
 int	 trans_begin_times(struct gfs *);
+/* True if only the part of the log is left that is kept for such updates. */
+bool	 trans_log_is_full(const struct gfs *);
 /*
  * The buffer will be changed by this transaction: call before changing it
  * (the image that an earlier flush still writes is kept apart).

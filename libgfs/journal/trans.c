@@ -192,6 +192,13 @@ trans_begin_times(struct gfs *fs)
 	return begin_transaction(fs, 1, 0, true);
 }
 
+bool
+trans_log_is_full(const struct gfs *fs)
+{
+	return fs->log == NULL ||
+	    !has_room(fs->log, fs->log->nblocks / 32, true);
+}
+
 void
 trans_end(struct gfs *fs)
 {

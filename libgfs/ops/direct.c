@@ -31,7 +31,7 @@
  *     gfs_await_direct(), and attributes are invalidated again.
  * direct.10  Without FUA, a synchronous write waits up to GATHER_US while
  *     others are at the device.  The last of them flushes for all.
- * direct.11  A write that begins in dirty zeroes, as after a short fallocate(2),
+ * direct.11  A write that begins in dirty zeroes, as after fallocate(2),
  *     uses the cache.  So both reach the device in one request, not in turn.
  */
 

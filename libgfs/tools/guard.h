@@ -68,8 +68,8 @@ void	 guard_close(struct guard *);	/* NULL is allowed */
  * gfs_mount() under guard.6; socket may be NULL.  ENOTUNIQ: the device may be a
  * copy, but no member has proved that.
  */
-int	 guard_mount(struct tool *, const struct gfs_mount *, const char *socket,
-	    struct gfs **, char *why, size_t whylen);
+int	 guard_mount(struct tool *, const struct gfs_mount *,
+	    const char *socket, struct gfs **, char *why, size_t whylen);
 
 /*
  * mount_inspect() of a device that a tool may have marked; needs no guard.  If

@@ -37,7 +37,7 @@ struct guard {
 
 	/* guard_cluster.c */
 	struct guard_cluster *cluster;
-	bool		 live;		/* a member has proved that it uses dev */
+	bool		 live;		/* a member provably uses dev */
 	char		 lost[320];	/* why no write is permitted, or "" */
 };
 

@@ -18,7 +18,7 @@
  * idle.6  The rounds pause if the last ones have found no lock to release, now
  *     or later, until a glock is used or a file is closed.
  * idle.7  A lock that is in EX only for an access time falls to SH after
- *     IDLE_US, even if its file is open and being read.
+ *     RAISED_US, even if its file is open and being read.
  *
  * A round visits all glocks, a bounded number per call.  It marks the groups
  * and directories that files need, and a mark lasts through the next round.
@@ -31,6 +31,7 @@
 
 enum {
 	IDLE_US = 20000000,
+	RAISED_US = 2000000, /* by default, a commit has come by then */
 	ROUND_US = 5000000,  /* between the end of a round and the next */
 	CALM_ROUNDS = 4,     /* a part of one, and the life of a mark */
 	CALM_US = 600000000, /* idle.6: the longest pause */
@@ -159,7 +160,7 @@ gfs_release_idle(struct gfs *fs)
 		if (state < gl->state && is_idle(gl, now))
 			glock_demand(gl, state);
 		else if (gl->raised && gl->state == GLS_EX && !gl->demand &&
-		    now >= gl->fair_until + IDLE_US)
+		    now >= gl->fair_until + RAISED_US)
 			glock_demand(gl, GLS_SH); /* idle.7 */
 		else
 			continue;

@@ -24,7 +24,7 @@ struct mount_locks {
 };
 
 /*
- * gfs_mount() that calls guard in the joined lock space, before the first write,
+ * gfs_mount() that calls guard in the joined lock space, before any write,
  * unless a member that writes has confirmed the device.  guard fills in why.
  */
 int	 mount_guarded(struct env *, const struct gfs_mount *,

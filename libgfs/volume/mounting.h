@@ -16,7 +16,7 @@ struct mounting {
 	const struct gfs_mount	*opts;
 	struct dev		*dev;		/* NULL: opts names it */
 	struct dev		*overlay;	/* of mount_in_memory() */
-	int			(*guard)(void *, const struct gfs *); /* or NULL */
+	int			(*guard)(void *, const struct gfs *);
 	void			*guard_arg;
 	char			*why;
 	size_t			 whylen;

@@ -12,6 +12,7 @@
 
 #include "libgfs/common/fs.h"
 #include "libgfs/inode/inode.h"
+#include "libgfs/journal/log_int.h"
 #include "regress/rig/gfs/env_sim.h"
 #include "regress/rig/gfs/pair.h"
 
@@ -219,7 +220,7 @@ run_full_array(void)
 	held_enable(pair.fs[1], 0);
 	env_sim_disk(vol_env(), judge_request, NULL);
 	ATF_REQUIRE_EQ(0, gfs_opened(ip[0]));
-	for (unsigned i = 0; i < 30; i++) {
+	for (unsigned i = 0; i < 8; i++) {
 		pair_expect(ip[0], SIZE, 1);
 		gfs_release_idle(pair.fs[0]);
 		env_sleep(vol_env(), SECOND);
@@ -276,6 +277,21 @@ raised_then_changed_body(void)
 }
 PAIR_CASE(raised_then_changed)
 
+/* atime.4.  Other transactions have reserved the whole log. */
+static void
+full_log_body(void)
+{
+	struct ginode *ip = make_aged("file", DAY_S);
+	struct logstate *ls = ip->fs->log;
+
+	ls->open->reserved += ls->nblocks;
+	expect_prompt_reads(ip);
+	ls->open->reserved -= ls->nblocks;
+	check_reads(ip, 1, true);
+	gfs_iput(ip);
+}
+PAIR_CASE(full_log)
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, accessed);
@@ -283,5 +299,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, silent_master);
 	ATF_TP_ADD_TC(tp, full_array);
 	ATF_TP_ADD_TC(tp, raised_then_changed);
+	ATF_TP_ADD_TC(tp, full_log);
 	return atf_no_error();
 }

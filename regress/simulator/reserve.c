@@ -55,7 +55,9 @@ struct disk_user {
 	uint64_t fenced;     /* the incarnation that lost its key */
 	uint64_t registered; /* the incarnation that has been told so */
 	uint64_t ousted; /* the one whose key a node outside its view removed */
-	uint64_t loser;	 /* the one that INV_STALE is about */
+	uint64_t
+	    told; /* the one that has missed its key, and lacks quorum since */
+	uint64_t loser; /* the one that INV_STALE is about */
 	uint32_t
 	    early; /* a test of its key that began before the registration */
 	uint32_t missed;       /* the last request that has not found its key */
@@ -311,11 +313,16 @@ reserve_check_input(struct sim *s, unsigned i, const struct event *ev)
 	if (ev->type == EV_UNFENCED && unfence_done(n->core->unfence))
 		u->registered = n->inc;
 	if (ev->req != 0 && ev->req == u->missed && u->registered == n->inc &&
-	    (ev->type == EV_FENCE_TESTED || ev->type == EV_FENCE_DONE) &&
-	    ((!n->view.primary &&
-		 (u->ousted == n->inc || u->fenced == n->inc)) ||
-		(s->race && u->ousted == n->inc && !s->reserve->undone)))
+	    (ev->type == EV_FENCE_TESTED || ev->type == EV_FENCE_DONE)) {
+		if (!n->view.primary)
+			u->told = n->inc;
+		else if (s->race && u->ousted == n->inc && !s->reserve->undone)
+			u->loser = n->inc;
+	}
+	if (u->told == n->inc && (u->ousted == n->inc || u->fenced == n->inc))
 		u->loser = n->inc;
+	if (n->view.primary)
+		u->told = 0;
 }
 
 /* The agent. */

@@ -86,6 +86,7 @@ struct key_watch {
 	uint64_t	 at;		/* us: the next step */
 	uint32_t	 req, last;	/* req 0: no poll runs */
 	uint16_t	 device, peer;	/* its position in the configuration */
+	uint32_t	 disks;		/* node_key.5: that peer's, still to be asked */
 	bool		 own;		/* it asks for our key */
 };
 

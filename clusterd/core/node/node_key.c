@@ -21,9 +21,10 @@
  *     has forgotten all keys.  Before the registration, the result of a poll
  *     changes only the advice.
  * node_key.5  Without a primary view, a sighting starts a new poll at once.  If
- *     the disks report that no absent node has a key either, the sighting stays
- *     undecided until the next primary view, where node_key.2 applies.  A listed
- *     key or an error means a lost fence, even if our key is back.
+ *     each disk reports that no absent node has a key either, the sighting
+ *     stays undecided until the next primary view, where node_key.2 applies.
+ *     An error in that poll, or a listed key in any poll until then, means a
+ *     lost fence, even if our key is back.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -70,7 +71,7 @@ concede_fence(struct node *n)
 	const struct client_mount *m;
 
 	n->key.lost = true;
-	n->key.seen_at = 0;
+	n->key.seen_at = n->key.disks = 0;
 	bus_event(&n->bus, EVK_FENCE, EVL_WARN,
 	    "fence: the mounts here are withdrawn, and this node "
 	    "fences no other, because its key is gone and another "
@@ -90,7 +91,7 @@ node_key_restart(struct node *n)
 	if (k->req != 0)
 		actions_add(n->bus.out, ACT_FENCE_CANCEL, NULL, 0)->req =
 		    k->req;
-	k->req = k->device = k->peer = 0;
+	k->req = k->disks = k->device = k->peer = 0;
 	k->beaten &= k->lost || !has_primary_view(n);
 	if (k->seen_at != 0 && (k->beaten || unfence_doubts_key(n->unfence)))
 		concede_fence(n);
@@ -126,6 +127,10 @@ query_key(struct node *n, uint16_t node)
 	act->timeout_us = n->conf->devices[act->device].timeout_us;
 	if (unfence_done(n->unfence))
 		act->unkeyed = unfence_list_unkeyed(n->unfence);
+	/* The driver reports a key as missing if any one disk lacks it. */
+	if (k->disks != 0)
+		act->unkeyed = ~(k->disks & -k->disks);
+	k->disks &= k->disks - 1;
 }
 
 /* Could that absent node have removed our key with this device? */
@@ -147,12 +152,19 @@ poll_next(struct node *n)
 	const struct conf *c = n->conf;
 	struct key_watch *k = &n->key;
 
+	if (k->disks != 0) {
+		query_key(n, c->nodes[k->peer - 1].id);
+		return;
+	}
 	for (; k->device < c->ndevices; k->device++, k->peer = 0) {
 		while (k->peer < c->nnodes) {
 			const uint16_t node = c->nodes[k->peer++].id;
 
 			if (!may_have_won(n, &c->devices[k->device], node))
 				continue;
+			if (k->seen_at != 0)
+				k->disks = conf_volumes_of(c, node) &
+				    conf_volumes_of(c, n->self);
 			query_key(n, node);
 			return;
 		}
@@ -168,9 +180,15 @@ finish_poll(struct node *n, const struct event *ev)
 	struct key_watch *k = &n->key;
 	const bool listed =
 	    ev->ok && (ev->plug == PLUG_ON || ev->plug > PLUG_CUT);
+	const bool missing = ev->ok && ev->plug == PLUG_CUT;
 
 	k->req = 0;
-	if (k->seen_at != 0 && !k->excused && !(ev->ok && ev->plug == PLUG_CUT))
+	if (k->seen_at != 0 && ev->plug == PLUG_BUSY) {
+		node_key_restart(n);
+		k->at = n->now + FIRST_US;
+		return;
+	}
+	if (k->seen_at != 0 && (k->excused ? listed : !missing))
 		concede_fence(n); /* node_key.5 */
 	if (listed && !k->own) {
 		query_key(n, n->self);
@@ -180,7 +198,7 @@ finish_poll(struct node *n, const struct event *ev)
 		k->peer = CONF_NODES_MAX; /* on to the next device */
 	if (!ev->ok && ev->plug != PLUG_BUSY)
 		k->at = n->now + FAILED_US;
-	k->beaten = k->own && ev->ok && ev->plug == PLUG_CUT && is_exposed(n);
+	k->beaten = k->own && missing && is_exposed(n);
 }
 
 /* node_key.1 */

@@ -230,7 +230,8 @@ check_key(struct site *s, unsigned i, const struct action *a)
 	p->ev.req = a->req;
 	p->ev.ok = !s->key_checks_fail;
 	p->ev.plug = finds ? m->finding : PLUG_ON;
-	if (s->m[address(m, a->node)].keyless)
+	if (s->m[address(m, a->node)].keyless &&
+	    (~a->unkeyed & ~s->m[address(m, a->node)].kept) != 0)
 		p->ev.plug = PLUG_CUT;
 }
 

@@ -43,6 +43,7 @@ struct machine {
 	unsigned	 deaths;
 	unsigned	 fences;	/* number started */
 	struct action	*fence;		/* the last of them */
+	uint32_t	 kept;		/* volumes that are not keyless */
 	bool		 keyless;	/* for devices with the agent "fence_scsi" */
 	enum fence_plug	 finding;	/* of its tests, unless PLUG_UNKNOWN */
 	uint32_t	 sound;		/* volumes without that finding */

@@ -736,7 +736,7 @@ ATF_TC_BODY(loser_of_three, tc)
 static struct site *
 forget_keys(void)
 {
-	struct site *s = start_site(ALL, "a");
+	struct site *s = start_site(ALL, "ab");
 
 	for (unsigned i = 0; i < 3; i++)
 		mount(s, i, "a");
@@ -828,6 +828,43 @@ ATF_TC_BODY(sighting_before_outage, tc)
 	}
 }
 
+/* node_key.5: one of two disks lists a winner, at once or after the excuse. */
+ATF_TC_WITHOUT_HEAD(winner_on_one_disk);
+ATF_TC_BODY(winner_on_one_disk, tc)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		struct site *s = forget_keys();
+
+		s->m[0].keyless = false;
+		sight_key(s);
+		if (i >= 2)
+			site_run(s, PATIENCE);
+		ATF_CHECK(has_mount(s, 0));
+		s->m[2].kept = BIT(i % 2);
+		site_run(s, PATIENCE);
+		ATF_CHECK_MSG(!has_mount(s, 0), "variant %u", i);
+		site_free(s);
+	}
+}
+
+/* node_key.5: an interrupted query is repeated, and decides nothing. */
+ATF_TC_WITHOUT_HEAD(interrupted_poll);
+ATF_TC_BODY(interrupted_poll, tc)
+{
+	struct site *s = forget_keys();
+
+	s->m[1].keyless = false;
+	s->m[0].finding = PLUG_BUSY;
+	s->key_checks_fail = true;
+	sight_key(s);
+	site_run(s, PATIENCE);
+	ATF_CHECK(has_mount(s, 0));
+	s->m[0].finding = PLUG_UNKNOWN;
+	site_run(s, PATIENCE);
+	ATF_CHECK(!has_mount(s, 0));
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, lio_keys);
@@ -852,5 +889,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, forgotten_keys);
 	ATF_TP_ADD_TC(tp, sighting_without_quorum);
 	ATF_TP_ADD_TC(tp, sighting_before_outage);
+	ATF_TP_ADD_TC(tp, winner_on_one_disk);
+	ATF_TP_ADD_TC(tp, interrupted_poll);
 	return atf_no_error();
 }
