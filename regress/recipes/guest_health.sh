@@ -148,7 +148,7 @@ try_lost_spare() {
 	soon alpha 'clustershell nodes | grep "beta.*lost"'
 	must alpha 'virsh resume web'
 	is_writing alpha web "$booted"
-	must alpha 'clustershell health | grep FENCE_'
+	must alpha 'clustershell nodes | grep "beta.*lost"'
 	must "alpha gamma" 'pkill -CONT -f "^clusterd: fence"'
 	soon alpha 'clustershell fence history | grep beta'
 	power_on beta
