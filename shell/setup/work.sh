@@ -242,14 +242,20 @@ need_services() {
 	    "$(state "service.$down.error" | grep . || service_state "$down")"
 }
 
+drain_node() {
+	force=''
+	[ -z "$(found "$1" unit)" ] || force=--force
+	set -- "$2" --surveyed ${3:+"$3"} $force
+	clustershell cluster drain "$@"
+}
+
 # vacate HOST NODE [--ignore-quorum]: needs a survey without obstacles.
 vacate() {
 	moving=$(found "$1" moving)
 	displaced="$moving $(found "$1" bound)"
 	[ -n "$(state "node.$2.standby")" ] || vacated=$1
 	note "$1" node "$2"
-	until clustershell cluster drain "$2" --surveyed ${3:+"$3"} \
-	    $(found "$1" unit | sed -n '1s/.*/--force/p'); do
+	until drain_node "$@"; do
 		_drained=$?
 		[ $_drained = $SURVEY_AGAIN ] || return $_drained
 		survey "$1" "$2"
