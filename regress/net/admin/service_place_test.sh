@@ -181,7 +181,7 @@ failures_body() {
 	start_cluster 'crash: {unit: crash}' 'quits: {unit: quits}' 'loops: {unit: loops}' \
 	    'slow: {unit: slow, stop_timeout: 1s}' \
 	    "recovers: {unit: recovers, check: [/bin/sh, $D/replay], check_interval: 1s}" \
-	    "hangs: {unit: hangs, address: $V4/24, start_timeout: 2s}" \
+	    "hangs: {unit: hangs, address: $V4/24, start_timeout: 6s}" \
 	    "sick: {unit: sick, volumes: [data], nodes: [alpha, beta], check: [/bin/sh, $D/check], check_interval: 1s}"
 	for name in crash quits sick slow; do
 		runs_on alpha $name
