@@ -472,7 +472,8 @@ await_thaw(struct shell *sh, const struct command *cmd, struct answer *a)
 	bool waited = false;
 	int ex = EX_DONE;
 
-	if (!is(a, "node", "") && !is(a, "node", cmd->node))
+	if (!is(a, "node", "") && !is(a, "node", cmd->node) &&
+	    (cmd_is(cmd, "service-stop") || !is(a, "wish", "held")))
 		ex = services_await_thaw(sh, get(a, "node"), cmd->arg, &waited);
 	return ex == EX_DONE && waited ? ask_row(sh, cmd->arg, NULL, a) : ex;
 }

@@ -90,10 +90,13 @@ services_await_thaw(struct shell *sh, const char *node, const char *service,
 			(void)fflush(sh->out);
 		}
 		*waited = true;
-		if (!pause_poll(&p, &none))
-			return shell_error(sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
-			    "refused: %s; repeat the command after the thaw",
-			    s.text);
+		if (pause_poll(&p, &none))
+			continue;
+		if (interrupt_seen())
+			return shell_error(sh, EX_FAILED, "E_INTERRUPTED",
+			    "no service was stopped");
+		return shell_error(sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
+		    "refused: %s; repeat the command after the thaw", s.text);
 	}
 	return EX_DONE;
 }

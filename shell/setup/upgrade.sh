@@ -125,7 +125,7 @@ step_settle() {
 	decode "$1" >"$tmp/record"
 	await_none list_losses 120 "this node no longer has, for the reason that \"clustershell health\" gives:"
 	await_none list_failed_units 120 \
-	    "these units have not returned; see \"systemctl status\":"
+	    "these units have not returned; see \"systemctl status\", or delete their lines in $UPGRADING to go on without them:"
 	await_none list_new_errors 10 "health has new errors:"
 }
 
@@ -243,13 +243,20 @@ move_lock() {
 }
 
 record_work() { grep -E '^(unit|rests|guest)=' "$tmp/survey.$1" >>"$tmp/record.$1" || :; }
+put_record() { on "$1" put $UPGRADING 644 "$(encode "$tmp/record.$1")" replace; }
+# After its return, a clean end of a unit is not this command's work.
+let_units_rest() { sed -i '/^unit=/{p; s/^unit/rests/;}' "$tmp/record.$1"; }
 has_guests() { grep -q ^guest= "$tmp/record.$1"; }
 
 enter_standby() {
 	[ "$(state "node.$name.standby")" != member ] || return 0
 	progress "Putting $name in standby"
-	vacate "$1" "$name" && record_work "$1" && return
-	case $? in 75 | 107) ;; *) exit 1 ;; esac
+	vacate "$1" "$name"
+	case $? in
+	0) [ "$surveys" = 0 ] || { record_work "$1" && put_record "$1"; }; return ;;
+	75 | 107) ;;
+	*) exit 1 ;;
+	esac
 	# A refusal has changed nothing, unless guests have migrated before it.
 	has "$1" begun || has_guests "$1" ||
 	    { on "$1" forget && unfinished=$continues; }
@@ -270,6 +277,7 @@ check_turn() {
 	has "$1" begun || [ "$(fact "$1" parked | wc -l)" = \
 	    "$(state "node.$name.standby" | grep -cvx -e '' -e leaving)" ] ||
 	    die "an operator has changed the standby of $name since the plan"
+	[ -n "$(state "node.$name.standby")" ] || sed -i '/^unit=/d' "$tmp/record.$1"
 	record_work "$1"
 }
 
@@ -298,7 +306,7 @@ upgrade_node() {
 	move_lock "$1"
 	unfinished="$name may be in standby.  $continues
 To leave $name as it is instead, remove $UPGRADING there."
-	on "$1" put $UPGRADING 644 "$(encode "$tmp/record.$1")" replace
+	put_record "$1"
 	! has "$1" outdated || enter_standby "$1"
 	progress "Restarting clusterd on $name"
 	restarted=yes
@@ -309,6 +317,7 @@ To leave $name as it is instead, remove $UPGRADING there."
 	fi
 	vacated=''
 	settle_nodes "$1"
+	let_units_rest "$1"
 	return_guests "$1"
 	on "$1" forget
 	note "$1" begun ''

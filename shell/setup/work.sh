@@ -22,7 +22,7 @@ SURVEY_AGAIN=108 # a status of `cluster drain`
 read_unit() {
 	systemctl show -p RequiredBy,RequisiteOf,BoundBy,ConsistsOf \
 	    -p ActiveState,ControlGroup,KillMode,MainPID,FragmentPath \
-	    -p InvocationID,NRestarts,TriggeredBy,Job,Slice,SubState \
+	    -p InvocationID,NRestarts,TriggeredBy,Job,Slice,SubState,Type,Restart \
 	    -- "$1" >"$tmp/unit" || die "systemd does not answer about $1"
 }
 
@@ -33,9 +33,15 @@ is_active() { grep -Eqx 'ActiveState=(active|reloading)' "$tmp/unit"; }
 is_idle() { grep -Eqx 'SubState=(dead|failed|exited)' "$tmp/unit"; }
 has_trigger() { property TriggeredBy | grep -Eq "\\.($1)(\"| |\$)"; }
 
+# A timer or path unit may also start a permanent server.
+is_batch() {
+	has_trigger 'timer|path' &&
+	    ! grep -Eqx 'Restart=always|Type=(notify.*|forking|dbus)' "$tmp/unit"
+}
+
 # judge_unit UNIT: work.3, for a service that is not idle.
 judge_unit() {
-	if has_trigger timer || ! is_active; then
+	if is_batch || ! is_active; then
 		say "busy=$1"
 	elif [ "$(property NRestarts)" != 0 ]; then
 		say "restarted=$1 $(property InvocationID)"
@@ -97,7 +103,7 @@ follow_batches() {
 	read_unit "$1"
 	for _unit in $(property ConsistsOf | unquote); do
 		read_unit "$_unit"
-		is_idle || ! has_trigger 'timer|path' || say "busy=$_unit"
+		is_idle || ! is_batch || say "busy=$_unit"
 	done
 }
 
@@ -255,10 +261,15 @@ vacate() {
 	displaced="$moving $(found "$1" bound)"
 	[ -n "$(state "node.$2.standby")" ] || vacated=$1
 	note "$1" node "$2"
+	surveys=0
 	until drain_node "$@"; do
 		_drained=$?
 		[ $_drained = $SURVEY_AGAIN ] || return $_drained
 		survey "$1" "$2"
+		moving="$moving $(found "$1" moving)"
+		displaced="$displaced $moving $(found "$1" bound)"
+		[ $((surveys += 1)) -lt 5 ] ||
+		    obstacles="freezes or guests keep $2 busy; see \"clustershell health\""
 		[ -z "$obstacles" ] || { say "refused: $obstacles" >&2; return 107; }
 	done
 	need_services "$moving" $WATCH

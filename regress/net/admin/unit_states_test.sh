@@ -298,6 +298,19 @@ late_batch_body() {
 	{ within 300 grep -q 'is frozen' said && on alpha "$begin" && on beta 'rm /run/frozen'; } &
 	upgrade_ends 1 'is frozen.*refused: the unit own_batch.service on alpha'
 	atf_check_equal 'alpha alpha' "$(xargs <"$D/ran.own_batch")"
+
+	# A timer's server may stop, and a unit that has returned may end.
+	must alpha "systemctl stop own_batch && cd /etc/systemd/system &&
+	    cp own_timer.timer own_loop.timer && systemctl start own_loop.timer own_loop &&
+	    touch /run/gate.own_linger"
+	install_newer
+	{
+		within 300 on alpha 'systemctl is-active own_linger | grep deactivating' &&
+		    on beta 'systemctl stop own_linger'
+		on alpha 'rm /run/gate.own_linger'
+	} &
+	upgrade_ends 0 'All members run'
+	must alpha 'systemctl is-active own_loop'
 }
 late_batch_cleanup() { cleanup; }
 
