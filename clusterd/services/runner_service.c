@@ -488,14 +488,17 @@ use_permit(const struct service *s)
 		(void)service_set_permit(s->entry->name, PERMIT_USED);
 }
 
-/* A restart may lie between two probes.  Earlier checks then prove nothing. */
+/*
+ * A restart may lie between two probes, and voids the success of a check.
+ * Restarts of a server that never answers must not put off its failure.
+ */
 static void
 note_run(struct service *s, const struct units_probe *p)
 {
 	if (p->state == UNITS_UNKNOWN)
 		return;
-	if (s->state == SERVICE_RUNNING && s->check.run != 0 &&
-	    p->run != s->check.run &&
+	if (s->state == SERVICE_RUNNING && s->check.answered &&
+	    s->check.run != 0 && p->run != s->check.run &&
 	    (p->state == UNITS_ACTIVE || p->state == UNITS_STARTING))
 		await_units(s, NULL);
 	s->check.run = p->run;

@@ -24,11 +24,14 @@
 #include "config/conf_program.h"
 #include "farm.h"
 
+/* As with device: UUID=, the entry does not name it. */
+#define MOUNTED_DEVICE "/run/gfs/demo/data"
+
 static bool
 is_modelled(const char *path)
 {
 	static const char *const folders[] = { "/run/", "/proc/", CGROUPS,
-		"/etc/cluster/", STATE_DIR };
+		"/dev/sdb", "/etc/cluster/", STATE_DIR };
 
 	for (size_t i = 0; farm.here != NULL && i < NITEMS(folders); i++)
 		if (strncmp(path, folders[i], strlen(folders[i])) == 0)
@@ -122,6 +125,10 @@ open_process(const char *path)
 	char slice[SERVICE_NAME_LEN];
 	const struct unit *u;
 
+	if (strstr(path, "mountinfo") != NULL)
+		return open_text(
+		    "9 1 0:9 / /srv/data rw - fuse.gfs " MOUNTED_DEVICE
+		    " rw,user_id=0,group_id=0\n");
 	if (pid < 2)
 		return open_text("0::/init.scope\n");
 	u = &farm.here->units[pid - 2];
@@ -140,7 +147,7 @@ open(const char *path, int flags, ...)
 	va_start(ap, flags);
 	mode = (flags & O_CREAT) != 0 ? va_arg(ap, unsigned) : 0;
 	va_end(ap);
-	if (farm.here != NULL && strcmp(path, farm.conf->fs[0].device) == 0) {
+	if (farm.here != NULL && strcmp(path, MOUNTED_DEVICE) == 0) {
 		while (farm.here->disk_stalls)
 			farm_sleep(SECOND);
 		return open_text("");

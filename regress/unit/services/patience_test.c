@@ -80,6 +80,8 @@ CASE(unseen_restart)
 	start_by_hand(db);
 	farm_run(25 * SECOND);
 	REQUIRE(runs_on(DB, ALPHA) && cluster_get_report(DB, ALPHA).unchecked);
+	stop_by_hand(db);
+	start_by_hand(db);
 	SOON(runs_on(DB, BETA));
 	farm_end();
 }
