@@ -251,6 +251,7 @@ main() {
 	stop,0) stop_guest ;;
 	send,3) send_guest "$@" ;;
 	copy,3) copy_guest "$@" ;;
+	recover,1) resume_source "$1" ;;
 	abort,1) abort_migration ;;
 	*) usage ;;
 	esac

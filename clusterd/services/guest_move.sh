@@ -8,6 +8,9 @@
 #     our call it must show one beginning, and the end of qemu as "migrated".
 #     libvirt writes that after the target's success, within the job that has
 #     paused the guest.  That job admits no resume.
+# guest_move.2  If the job has ended and the source's qemu lives, the migration has
+#     failed, even if the guest cannot resume yet.  With libvirt 11 the paused copy
+#     locks the image, and the target kills it only after that report.
 
 SWITCH_SECONDS=10
 
@@ -65,6 +68,7 @@ check_memory() {
 # libvirt 9 replaces the cause with the end of its own connection to the target.
 find_cause() {
 	_closed='^End of file while reading data'
+	timeout 5 journalctl --sync >/dev/null 2>&1
 	quote_error | grep -v "$_closed" ||
 	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
 	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
@@ -146,6 +150,14 @@ has_migrated() {
 	    "initiating migration${NEWLINE}shutting down, reason=migrated" ]
 } 2>/dev/null
 
+is_paused_by_job() {
+	case $answer in
+	"paused (user)" | "paused (I/O error)") false ;;
+	paused*) ;;
+	*) false ;;
+	esac
+}
+
 # libvirt's job outlives virsh.  It may complete, or leave the guest paused.
 recover_source() {
 	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] || return 0
@@ -161,12 +173,21 @@ recover_source() {
 	ask domjobabort "$uuid"
 	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
 	    ask domstate --reason "$uuid" || return
-	case $answer in
-	"paused (user)" | "paused (I/O error)") ;;
-	paused*) ask resume "$uuid" || { with_entry return_files; return 1; } ;;
-	"shut off"*) return 1 ;;
-	esac
+	case $answer in "shut off"*) return 1 ;; esac
+	! is_paused_by_job || ask resume "$uuid" ||
+	    systemd-run -q --collect --slice="$(print_slice)" -- "$0" recover "$name" "$pid" || return
 	announce_guest
+}
+
+# resume_source PID: guest_move.2.  The pause of a later migration is not ours.
+resume_source() {
+	while sleep 0.5 && find_qemu && [ "$pid" = "$1" ] && ! has_move sending, &&
+	    ! has_move copied,; do
+		ask domstate --reason "$uuid" || continue
+		is_paused_by_job || break
+		with_entry return_files
+		! ask resume "$uuid" || { announce_guest && break; }
+	done
 }
 
 # One attempt to end the migration in $job, which may have succeeded.

@@ -13,7 +13,7 @@ enum guest_status {
 	GUEST_UNKNOWN = -1,	/* it has not ended in time */
 	GUEST_OK = 0,		/* of send and abort: the copy is complete */
 	GUEST_ERROR = 1,
-	GUEST_ABORTED = 10,	/* the guest runs here again, or is gone */
+	GUEST_ABORTED = 10,	/* the guest stays here, or is gone */
 	GUEST_COPYING = 11,	/* the text is the percentage */
 	GUEST_UNMOUNTED = 12,
 	GUEST_NO_MEDIUM = 13,	/* the node is ready, but lacks a CD-ROM */

@@ -156,7 +156,7 @@ try_lost_spare() {
 }
 
 add_bridge() {
-	must "$1" 'ip link add br0 up type bridge && mkdir -p /dev/net &&
+	must "$1" '{ ip link show br0 || ip link add br0 up type bridge; } && mkdir -p /dev/net &&
 	    { [ -e /dev/net/tun ] || mknod /dev/net/tun c 10 200; }'
 }
 

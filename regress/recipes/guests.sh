@@ -147,7 +147,9 @@ try_answer_lost() {
 	must alpha 'pkill -x ssh'
 	is_writing alpha web "$booted"
 	cut_power alpha
-	must beta 'pgrep qemu-system && pkill -CONT -f "^clusterd: services"'
+	# The copy of libvirt 11 locks the image, so it cannot outlast a write of the source.
+	[ "$(virsh --version | cut -d . -f 1)" -ge 11 ] || must beta 'pgrep qemu-system'
+	must beta 'pkill -CONT -f "^clusterd: services"'
 	move_ends 1
 	soon gamma 'clustershell service web | grep -E "running +(beta|gamma)"'
 	has_booted 1

@@ -141,9 +141,10 @@ find_holder() {
 	holder=$(cat "$D/said")
 }
 
+# Just after a reload, a node is silent, and its old report still names it a spare.
 has_spares() {
 	soon gamma "clustershell --json service $1 |
-	    jq -en 'inputs.data[0] | .state == \"running\" and (.spares | test(\" \"))'"
+	    jq -en 'inputs.data[0] | .state == \"running\" and .silent == \"\" and (.spares | test(\" \"))'"
 }
 
 # Without the cut, the host's kernel would close the node's connections.

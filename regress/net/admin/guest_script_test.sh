@@ -537,7 +537,14 @@ evidence_body() {
 	atf_check -s exit:11 -o ignore "$GUEST" send web-1 2 beta beta
 	echo 110.00 0 >/proc/uptime
 	sends 2 1 'paused for 10 seconds'
+
+	# The target's copy locks the image until the abort has ended.
+	echo 'paused (migrating)' >state
+	echo 'echo error: locked; false' >on.resume
+	set_phase aborting 2
 	atf_check -s exit:10 "$GUEST" abort web-1 2
+	rm on.resume
+	atf_check timeout 60 sh -c 'until grep -q running state; do sleep 0.1; done'
 }
 
 atf_init_test_cases() {

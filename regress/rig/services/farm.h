@@ -103,6 +103,7 @@ struct qemu {
 	enum copy_state	 copy;
 	uint64_t	 serial, due;
 	struct machine	*target;
+	bool		 recovers;	/* guest_move.2 */
 	enum guest_status pause;	/* outside a migration; 0: none */
 };
 
@@ -143,6 +144,7 @@ struct machine {
 	bool		 libvirt_is_down, is_unreachable, loses_answer;
 	bool		 vacates;	/* SERVICE_VACATE_KEY */
 	bool		 drops_virsh;	/* but libvirt continues its job */
+	bool		 locks_image;	/* with a paused copy */
 	bool		 lacks_medium;
 	unsigned	 scripts;	/* runs of clusterd-guest */
 	unsigned	 looks;		/* its runs for "watch" */

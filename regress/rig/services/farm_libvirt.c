@@ -3,7 +3,7 @@
 
 /*
  * The farm's guests, with libvirt and clusterd-guest(8); see farm.h.  The model
- * has no lock on the image, so only the runners protect the disk.
+ * lets no lock on the image stop a boot, so only the runners protect the disk.
  */
 
 #include <stdio.h>
@@ -44,6 +44,19 @@ is_copying(const struct qemu *q)
 	return q->copy == COPY_RUNS || q->copy == COPY_SWITCHES;
 }
 
+/* guest_move.2 */
+static void
+resume_source(struct machine *m, unsigned service)
+{
+	struct qemu *q = &m->qemus[service];
+
+	q->recovers = m->libvirt_is_down ||
+	    (q->target != NULL && q->target->locks_image &&
+		q->target->qemus[service].state == QEMU_PAUSED);
+	if (!q->recovers)
+		run_qemu(m, service);
+}
+
 /* A whole copy stays on the target.  libvirt resumes the source by itself. */
 static void
 fail_copy(struct machine *m, unsigned service)
@@ -54,7 +67,7 @@ fail_copy(struct machine *m, unsigned service)
 	if (q->target->qemus[service].state == QEMU_INCOMING)
 		q->target->qemus[service].state = QEMU_NONE;
 	if (q->state == QEMU_PAUSED && !m->libvirt_is_down)
-		run_qemu(m, service);
+		resume_source(m, service);
 }
 
 void
@@ -120,6 +133,9 @@ libvirt_advance(struct machine *m)
 		if (m->locks[i].granted && m->locks[i].mode != CL_EX)
 			REQUIRE(files_find(m, SERVICE_PERMIT,
 				    farm.conf->services[i].name) == NULL);
+		q->recovers &= q->state == QEMU_PAUSED;
+		if (q->recovers)
+			resume_source(m, i);
 		if (q->state == QEMU_RUNS)
 			run_qemu(m, i);
 		if (is_copying(q))
@@ -187,7 +203,7 @@ abort_copy(unsigned service)
 	if (q->state != QEMU_NONE && farm.here->libvirt_is_down)
 		return GUEST_ERROR;
 	if (q->state == QEMU_PAUSED && q->pause == GUEST_OK)
-		run_qemu(farm.here, service);
+		resume_source(farm.here, service);
 	return GUEST_ABORTED;
 }
 

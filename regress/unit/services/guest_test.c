@@ -238,6 +238,19 @@ CASE(lost_answer)
 	farm_end();
 }
 
+/* The source can resume only after the target has killed its copy. */
+CASE(locked_image)
+{
+	begin(WEB_ENTRY);
+	beta->loses_answer = beta->locks_image = true;
+	migrate(WEB, BETA);
+	SOON(alpha->qemus[WEB].state == QEMU_PAUSED);
+	farm.disturb = disturb;
+	farm_explore(true);
+	expect_failure("virsh has failed");
+	farm_end();
+}
+
 /* libvirt completes the copy after virsh has failed, despite the abort. */
 CASE(dropped_virsh)
 {
@@ -566,6 +579,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, lost_answer);
 	ATF_TP_ADD_TC(tp, dropped_virsh);
 	ATF_TP_ADD_TC(tp, blocked_copy);
+	ATF_TP_ADD_TC(tp, locked_image);
 	ATF_TP_ADD_TC(tp, paused);
 	ATF_TP_ADD_TC(tp, record);
 	ATF_TP_ADD_TC(tp, doubts);
