@@ -508,7 +508,7 @@ end_element(void *arg, const char *name)
 	end_needs(g);
 	if (is_at(g, "/domain/name") && strcmp(g->text, g->name) != 0)
 		refuse(g,
-		    "%s names the guest \"%.40s\", and not %s: give the guest and its service one name; see: virsh help domrename",
+		    "%s names the guest \"%.40s\", and not %s: give the guest and its service one name (virsh has domrename)",
 		    g->file, g->text, g->name);
 	g->has_name |= is_at(g, "/domain/name");
 	if (is_at(g, "/domain/uuid") && strlen(g->text) == UUID_LEN &&
