@@ -68,7 +68,7 @@ try_snapshot() {
 	[ "$base" = "$(on gamma "cksum $G/disk")" ] || fail "the base has changed"
 
 	step "a commit that has not pivoted"
-	must alpha "chown --reference=$G/top $G/disk && virsh blockcommit web vda --active --wait"
+	must alpha 'virsh blockcommit web vda --active --wait'
 	has_spares web
 	refused gamma 'clustershell service web move beta' 'block job'
 	lose_holder
