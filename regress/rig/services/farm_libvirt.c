@@ -236,8 +236,7 @@ libvirt_control(const char *const *words, char *out, size_t size)
 	    (unsigned)(conf_service_byname(farm.conf, words[1]) -
 		farm.conf->services);
 	const bool sends = strcmp(words[0], "send") == 0;
-	const uint64_t serial =
-	    words[2] == NULL ? 0 : strtoull(words[2], NULL, 10);
+	uint64_t serial;
 	struct qemu *q = &farm.here->qemus[service];
 
 	(void)strlcpy(out, "libvirt does not answer", size);
@@ -255,6 +254,7 @@ libvirt_control(const char *const *words, char *out, size_t size)
 			run_qemu(farm.here, service);
 		return GUEST_OK;
 	}
+	serial = strtoull(words[2], NULL, 10);
 	if (q->serial != serial) {
 		REQUIRE(!is_copying(q));
 		q->serial = serial;
