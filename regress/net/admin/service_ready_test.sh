@@ -93,6 +93,8 @@ check_reloads() {
 }
 
 check_guards() {
+	# The warning of a disabled unit would come first, and leave no room for the others.
+	must_all 'systemctl -q enable db'
 	# beta cannot replace its record, as on a full disk.
 	must beta "mount --bind $RECORD $RECORD"
 	set_services alpha "$front" 'db: {unit: db, check: [/opt/bin/check], check_interval: 1s}'
