@@ -380,6 +380,19 @@ conf_explain_freed(enum freed freed)
 }
 
 /*
+ * two_node rules out a watchdog (E088), and the loser of the race for the disk
+ * would use a power switch against the winner.
+ */
+const char *
+conf_advise_level(bool two_node)
+{
+	return two_node ?
+	    "replace two_node by a witness or a quorum disk, then add a later "
+	    "fence level with a watchdog or a power switch" :
+	    "add a later fence level with a watchdog or a power switch";
+}
+
+/*
  * True for a BMC, which loses power together with its machine.  A controller
  * with several targets is assumed to belong to a chassis.
  */

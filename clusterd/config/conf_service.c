@@ -425,9 +425,8 @@ check_nodes(struct check *k, const struct conf_service *s)
 		    "%s: %s",
 		    s->name, weak->name,
 		    conf_explain_freed(conf_fence_frees(c, weak, NULL)));
-		fix(k,
-		    "add a later fence level with a watchdog or a power "
-		    "switch; see clusterd-fencing(7)");
+		fix(k, "%s; see clusterd-fencing(7)",
+		    conf_advise_level(c->quorum.two_node));
 		end(k);
 	}
 }

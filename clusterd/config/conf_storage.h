@@ -28,6 +28,8 @@ enum freed conf_fence_frees(const struct conf *, const struct conf_node *,
 	    const char *storage_agent);
 /* Why a level leaves services and jobs waiting; not for FREES_ALL. */
 const char *conf_explain_freed(enum freed);
+/* The step that gives a node a level with FREES_ALL. */
+const char *conf_advise_level(bool two_node);
 /* Seconds before the node's first level starts to switch it off. */
 unsigned conf_head_start(const struct conf *, const struct conf_node *);
 

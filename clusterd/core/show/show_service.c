@@ -569,13 +569,11 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 		    "clusterd-fencing(7)",
 		    n->name);
 	else if (show_fence_frees(s->nd, n) != FREES_ALL)
-		(void)snprintf(text, LONG,
-		    "the fence of %s %s; add a later level with a watchdog or a "
-		    "power switch",
-		    n->name,
+		(void)snprintf(text, LONG, "the fence of %s %s; %s", n->name,
 		    show_fence_frees(s->nd, n) == FREES_NOTHING ?
 			"fails if that node is dead" :
-			"stops no process and no address");
+			"stops no process and no address",
+		    conf_advise_level(c->quorum.two_node));
 }
 
 bool
