@@ -155,6 +155,7 @@ enum msg_type {
 
 	/* parent <-> the service runner */
 	M_SERVICES = 260,	/* see services/runner.h */
+	M_GUEST_LEASE,		/* from the engine: u64; u64; u8: struct guest_lease */
 
 	/* engine <-> the process of the state */
 	M_PAST = 270,		/* an entry of the history of fences, to be kept; from
