@@ -236,10 +236,8 @@ set_fencing(struct walk *w, const struct field *f, const struct ynode *y,
 		walk_map(w, y, f->sub, obj);
 	/* Devices without a timeout have that of the section, but for watchdogs. */
 	for (i = 0; i < c->ndevices; i++) {
-		if (c->devices[i].timeout_us == 0)
-			c->devices[i].timeout_us =
-			    c->devices[i].driver == DRIVER_WATCHDOG ?
-			    CONF_WATCHDOG_US :
-			    c->fence_timeout_us;
+		if (c->devices[i].timeout_us == 0 &&
+		    c->devices[i].driver != DRIVER_WATCHDOG)
+			c->devices[i].timeout_us = c->fence_timeout_us;
 	}
 }

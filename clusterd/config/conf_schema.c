@@ -15,6 +15,7 @@
 #include "conf_service.h"
 #include "conf_yaml.h"
 #include "foreign.h"
+#include "ipc/watchdog_rules.h"
 
 /* Planned keys; * stands for a name. */
 static const char *const planned[] = {
@@ -448,10 +449,24 @@ walk_value(struct walk *w, const struct field *f, const struct ynode *y,
 }
 
 /* Everything below the root happens in the readers of the values. */
+/* The default depends on other sections, which may come later in the file. */
+static void
+set_watchdog_timeouts(struct conf *c)
+{
+	const uint64_t least = MAX(conf_watchdog_least(c), CONF_WATCHDOG_US);
+
+	for (unsigned i = 0; i < c->ndevices; i++)
+		if (c->devices[i].driver == DRIVER_WATCHDOG &&
+		    c->devices[i].timeout_us == 0)
+			c->devices[i].timeout_us =
+			    MIN(least, WDRULE_MAX_TIMEOUT);
+}
+
 void
 schema_walk(struct walk *w)
 {
 	walk_map(w, w->root, conf_fields, w->c);
+	set_watchdog_timeouts(w->c);
 	if (w->c->nnodes > 0)
 		w->c->nlinks = w->c->nodes[0].nlinks;
 	for (unsigned i = 0; i < w->c->nservices; i++)

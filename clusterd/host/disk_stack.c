@@ -95,6 +95,8 @@ add_folder(struct disk_stack *s, const char *link, unsigned group,
 	    read_attribute(dir, "dm/uuid", text, sizeof(text));
 	if (group == 0 && strncmp(text, "mpath-", 6) == 0)
 		group = s->n + 1;
+	if (s->visit != NULL && !s->visit(dir, group != 0, s->arg))
+		return true;
 	snprintf(path, sizeof(path), "%s/slaves", dir);
 	slaves = opendir(path);
 	if (slaves == NULL)

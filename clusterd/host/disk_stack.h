@@ -23,6 +23,9 @@ struct stack_disk {
 /* Starts zeroed. */
 struct disk_stack {
 	const char	*sysfs;		/* NULL: /sys */
+	/* Optional: gets each folder in sysfs; false skips that device. */
+	bool		(*visit)(const char *dir, bool multipath, void *arg);
+	void		*arg;
 	bool		 partial;	/* some disks could not be found */
 	bool		 vague;		/* a disk is */
 	unsigned	 n;

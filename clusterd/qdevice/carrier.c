@@ -159,25 +159,25 @@ ask_route(int fd, const char *ours, const char *theirs, struct answer *a)
 {
 	uint8_t family = strchr(ours, ':') != NULL ? AF_INET6 : AF_INET;
 	uint8_t bits = family == AF_INET6 ? 128 : 32;
-	/* IPv4 uses the first 4 bytes of each address. */
+	const struct rtattr from = { RTA_LENGTH(bits / 8), RTA_SRC };
+	const struct rtattr to = { from.rta_len, RTA_DST };
 	struct {
 		struct nlmsghdr head;
 		struct rtmsg route;
-		struct {
-			struct rtattr head;
-			uint8_t bytes[16];
-		} from, to;
-	} q = { .head = { .nlmsg_len = sizeof(q),
+		uint8_t attributes[2 * RTA_LENGTH(16)];
+	} q = { .head = { .nlmsg_len = NLMSG_LENGTH(sizeof(q.route)) +
+			from.rta_len + to.rta_len,
 		    .nlmsg_type = RTM_GETROUTE,
 		    .nlmsg_flags = NLM_F_REQUEST },
 		.route = { .rtm_family = family,
 		    .rtm_dst_len = bits,
-		    .rtm_src_len = bits },
-		.from.head = { sizeof(q.from), RTA_SRC },
-		.to.head = { sizeof(q.to), RTA_DST } };
+		    .rtm_src_len = bits } };
+	uint8_t *second = q.attributes + from.rta_len;
 
-	if (inet_pton(family, ours, q.from.bytes) != 1 ||
-	    inet_pton(family, theirs, q.to.bytes) != 1)
+	memcpy(q.attributes, &from, sizeof(from));
+	memcpy(second, &to, sizeof(to));
+	if (inet_pton(family, ours, q.attributes + sizeof(from)) != 1 ||
+	    inet_pton(family, theirs, second + sizeof(to)) != 1)
 		return EAFNOSUPPORT;
 	return ask_kernel(fd, &q.head, a);
 }

@@ -62,7 +62,7 @@ read_first_char(const char *dir, const char *name)
 }
 
 static bool
-is_uncached(const char *dir, void *arg)
+is_uncached(const char *dir)
 {
 	char dio = read_first_char(dir, "loop/dio");
 
@@ -70,8 +70,7 @@ is_uncached(const char *dir, void *arg)
 }
 
 static bool
-walk_device_stack(const char *dir, unsigned depth, mount_stack_fn *fn,
-    void *arg)
+walk_device_stack(const char *dir, unsigned depth)
 {
 	char path[PATH_MAX];
 	struct dirent *e;
@@ -81,10 +80,9 @@ walk_device_stack(const char *dir, unsigned depth, mount_stack_fn *fn,
 	/* A partition lacks these attributes; check its disk. */
 	if (read_first_char(dir, "partition") != 0) {
 		snprintf(path, sizeof(path), "%s/..", dir);
-		return depth < DEPTH &&
-		    walk_device_stack(path, depth + 1, fn, arg);
+		return depth < DEPTH && walk_device_stack(path, depth + 1);
 	}
-	if (!fn(dir, arg))
+	if (!is_uncached(dir))
 		return false;
 	snprintf(path, sizeof(path), "%s/slaves", dir);
 	d = opendir(path);
@@ -94,15 +92,14 @@ walk_device_stack(const char *dir, unsigned depth, mount_stack_fn *fn,
 		if (e->d_name[0] == '.')
 			continue;
 		snprintf(path, sizeof(path), "%s/slaves/%s", dir, e->d_name);
-		ok = depth < DEPTH &&
-		    walk_device_stack(path, depth + 1, fn, arg);
+		ok = depth < DEPTH && walk_device_stack(path, depth + 1);
 	}
 	closedir(d);
 	return ok;
 }
 
-bool
-mount_stack_all(dev_t top, mount_stack_fn *fn, void *arg)
+static bool
+is_stack_uncached(dev_t top)
 {
 	char dir[64];
 
@@ -112,7 +109,7 @@ mount_stack_all(dev_t top, mount_stack_fn *fn, void *arg)
 	 */
 	snprintf(dir, sizeof(dir), "/sys/dev/block/%u:%u", major(top),
 	    minor(top));
-	return walk_device_stack(dir, 0, fn, arg);
+	return walk_device_stack(dir, 0);
 }
 
 bool
@@ -125,5 +122,5 @@ mount_cached(int fd)
 		return true;
 	if (S_ISREG(st.st_mode))
 		return !local_file(fd);
-	return !mount_stack_all(st.st_rdev, is_uncached, NULL);
+	return !is_stack_uncached(st.st_rdev);
 }

@@ -10,17 +10,9 @@
 #ifndef GFS_MOUNT_CACHED_H
 #define GFS_MOUNT_CACHED_H
 
-#include <sys/types.h>
-
 #include "base/compat.h"
 
 /* For an open device or file.  True if in doubt. */
 bool	 mount_cached(int fd);
-/*
- * Does fn hold for this block device and all beneath it?  dir is a device's
- * directory in /sys.  False if in doubt.
- */
-typedef bool mount_stack_fn(const char *dir, void *arg);
-bool	 mount_stack_all(dev_t, mount_stack_fn *, void *arg);
 
 #endif /* GFS_MOUNT_CACHED_H */

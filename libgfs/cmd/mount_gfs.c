@@ -408,14 +408,13 @@ tell(struct worker *w)
 {
 	uint64_t longest, owed = env_host_owed(w->env);
 	unsigned n = fuse_waits_long(&w->host.waits, &longest);
-	int map = multipath_unqueued();
+	const char *limit = queueing_get_limit();
 
 	/* Also after a mere read: this mount could never replay a journal. */
 	if (env_host_lost_disk(w->env))
 		gfs_disk_failed(w->fs, "use the device", ENOMEDIUM);
-	if (map != -1)
-		fault_report(w->fs, LM_UNQUEUED, 0,
-		    "map dm-%d lacks queue_if_no_path", map);
+	if (limit[0] != '\0')
+		fault_report(w->fs, LM_UNQUEUED, 0, "%s", limit);
 	note_displacement(w);
 	probe_watch(&w->host, w->displaced);
 	statfs_watch(w->fs);
@@ -696,7 +695,7 @@ keep(pid_t worker)
 		if (errno != EINTR)
 			return EX_SYSTEM_MOUNT;
 		log_tend();
-		multipath_check();
+		queueing_check();
 		alarm(TEND_S);
 		if (!stop_asked)
 			continue;
@@ -897,7 +896,7 @@ attempt(struct mount_opts *o)
 		close(fd);
 		return EX_FAIL;
 	}
-	multipath_start(fd);
+	queueing_start(fd);
 	if (pipe2(pipefd, O_CLOEXEC) == -1)
 		err(EX_SYSTEM_MOUNT, "pipe");
 	pid = fork();
@@ -913,12 +912,10 @@ attempt(struct mount_opts *o)
 	close(fd);
 	hold_close(&hold, false);
 	code = await_report(pipefd[0], shared);
-	if (code == 0 && !o->replay)
+	if (code == 0 && !o->replay) {
 		record_mount(o);
-	if (code == 0 && !o->replay && multipath_unqueued() != -1)
-		warnx(
-		    "%s: multipath map dm-%d lacks queue_if_no_path, so a short loss of all paths ends the mount: " QUEUE_REMEDY,
-		    o->device, multipath_unqueued());
+		queueing_warn(o->device);
+	}
 	if (!o->foreground || o->replay || code != 0)
 		return code;
 	return keep(pid);

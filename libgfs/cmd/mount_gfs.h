@@ -37,11 +37,12 @@ size_t	 memory_base_cache(void);
 /* Claims a share of the memory until the process exits; returns bytes or 0. */
 size_t	 memory_claim_cache(void);
 
-/* mount_multipath.c: call this one with the open volume, before fork(2). */
-void	 multipath_start(int fd);
-void	 multipath_check(void);
-/* The N of that map's name dm-N at the last check, or -1. */
-int	 multipath_unqueued(void);
+/* mount_queue.c: call this one with the open volume, before fork(2). */
+void	 queueing_start(int fd);
+void	 queueing_check(void);
+/* The cause that the last check has found, or "". */
+const char *queueing_get_limit(void);
+void	 queueing_warn(const char *device);
 
 /*
  * mount_privdrop.c: drops the privileges for good, before requests are served.

@@ -41,7 +41,8 @@ static const struct {
 	[LM_REFUSED] = { "the disk has refused a write", ARRAY_REMEDY, DISK_US,
 	    4 },
 	[LM_HELD] = { NULL, NULL, 0, 1 }, /* held.c logs it */
-	[LM_UNQUEUED] = { "multipath does not queue", QUEUE_REMEDY, 0, 1 },
+	[LM_UNQUEUED] = { "the disk does not wait for a lost path",
+	    "see FS_NO_QUEUE in clusterd-health(7)", 0, 1 },
 	[LM_INEXACT] = { "programs may get zeroes, or old sizes and modes",
 	    "see clustershell -c health", 0, 1 },
 };

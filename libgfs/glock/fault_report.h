@@ -14,7 +14,6 @@
 
 #define ARRAY_REMEDY	"add space to the array, or make the disk writable"
 #define DISK_REMEDY	"check the kernel log, the disk and its paths"
-#define QUEUE_REMEDY	"set \"no_path_retry queue\" in multipath.conf"
 
 struct gfs;
 struct ginode;

@@ -51,4 +51,52 @@ table_body() {
 	done <rows
 }
 
-atf_init_test_cases() { atf_add_test_case table; }
+# write_pair QUORUM FENCE TIMEOUT: membership follows fencing, and the watchdog
+# has its default timeout.
+write_pair() {
+	cat >cluster.yaml <<-END
+	cluster: demo
+	nodes: {alpha: {id: 1, links: [192.0.2.1]}, beta: {id: 2, links: [192.0.2.2]}}
+	filesystems: {data: {device: /dev/disk/by-id/data, mount: /srv/data}}
+	services: {db: {unit: db}}
+	$(print_fencing "$2" | sed 's/, timeout: 60s//')
+	quorum: {$1}
+	membership: {failure_timeout: $3}
+	END
+}
+
+check_facts() { atf_check "$@" "$O/bin/clustershell" cluster facts cluster.yaml; }
+
+# Each step that W112 advises is accepted, and the last ends the warning.
+atf_test_case advice
+advice_body() {
+	write_pair 'two_node: true' storage 5s
+	check_facts -o match:'W112.*fix: replace two_node by a witness or a quorum disk, then'
+	for vote in 'witness: 192.0.2.9' 'path: /dev/disk/by-id/quorum'; do
+		write_pair "device: {$vote}" storage 5s
+		check_facts -o match:'W112.*fix: add a later fence level'
+		for level in watchdog power; do
+			write_pair "device: {$vote}" "storage, then $level" 30s
+			check_facts -o not-match:W112 -o match:'^frees.beta=all'
+		done
+	done
+}
+
+atf_test_case watchdog_default
+watchdog_default_body() {
+	for pair in 700ms=10s 5s=13s 30s=60s; do
+		write_pair '' watchdog "${pair%=*}"
+		check_facts -o match:"^fencing.devices.watchdog.timeout=${pair#*=}\$"
+	done
+	cat >cluster.yaml <<-END
+	$(sed -n '/^```yaml/,/^```/p' "$SRC/README.md" | grep -v '^```\|^fencing')
+	$(sed -n '/^The same with the watchdogs/,/^\.Ed/p' "$SRC/man/clusterd-fencing.7" | grep '^fencing\|^ ')
+	END
+	check_facts -o match:'^frees.gamma=all' -o not-match:'^warning'
+}
+
+atf_init_test_cases() {
+	atf_add_test_case table
+	atf_add_test_case advice
+	atf_add_test_case watchdog_default
+}

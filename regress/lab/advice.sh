@@ -85,6 +85,7 @@ restart these programs => none
 wait, or run gfs thaw on that node => none
 "fs" names the process; continue it, or kill it and mount again => storage
 (uncover the mount|allow CAP_DAC_READ_SEARCH|continue or kill that gfs-prober).* => storage
+run: echo .*; for later (logins|connections), FACT => storage
 add space to the array, or make the disk writable => storage
 remove the cause.*, then (mount it|write the file) again.* => storage
 remove files, or enlarge the disk and run: gfs grow FACT => storage
@@ -94,6 +95,7 @@ EOF
 
 # These may precede a step.
 HINTS='check that no firewall drops UDP port [0-9]+|[^;]*: compare the key files'
+HINTS="$HINTS|(start the witness, or )?restore access to (it|the quorum disk)"
 
 # look_up_advice SOURCE TEXT: sets $responses, with a line for each alternative.
 look_up_advice() {

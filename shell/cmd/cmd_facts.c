@@ -14,6 +14,8 @@
 #include "config/conf_storage.h"
 #include "core/view/tolerance.h"
 #include "facts.h"
+#include "host/disk_queue.h"
+#include "host/disk_stack.h"
 #include "ipc/watchdog_rules.h"
 #include "reload/link_host.h"
 #include "selffence/watchdog.h"
@@ -279,6 +281,9 @@ print_derived(FILE *out, const struct conf *c, bool here)
 	for (unsigned i = 0; i < c->nnodes; i++)
 		fprintf(out, "frees.%s=%s\n", c->nodes[i].name,
 		    words[conf_fence_frees(c, &c->nodes[i], NULL)]);
+	fprintf(out, "seconds.silence=%u\nseconds.loss=%u\n",
+	    (unsigned)((c->failure_timeout_us + SECOND_US - 1) / SECOND_US),
+	    (unsigned)((conf_loss(c) + SECOND_US - 1) / SECOND_US));
 	print_watchdog(out, c, here);
 	print_secret_files(out, c);
 	if (here)
@@ -350,6 +355,19 @@ print_changes(struct shell *sh, char *const *paths)
 	return ex;
 }
 
+static int
+print_queue_limit(FILE *out, const char *path)
+{
+	char cause[QUEUE_CAUSE], remedy[QUEUE_REMEDY];
+
+	if (disk_queue_find_limit(NULL, disk_stack_device(path), cause)) {
+		disk_queue_advise(cause, remedy);
+		facts_print(out, "limit=%s", cause);
+		facts_print(out, "remedy=%s", remedy);
+	}
+	return EX_DONE;
+}
+
 int
 cmd_facts(struct shell *sh, const struct command *cmd)
 {
@@ -365,6 +383,8 @@ cmd_facts(struct shell *sh, const struct command *cmd)
 		ex = facts_print_guest(sh, words, n);
 	else if (n == 3 && strcmp(words[0], "--changes") == 0)
 		ex = print_changes(sh, words + 1);
+	else if (n == 2 && strcmp(words[0], "--queue") == 0)
+		ex = print_queue_limit(sh->out, words[1]);
 	else if (n == 1 || (n == 2 && strcmp(words[1], "--here") == 0))
 		ex = print_file(sh, words[0], n == 2);
 	else

@@ -80,7 +80,7 @@ const struct form forms[] = {
 { "service [SERVICE]", cmd_show, "services", READ_ONLY,
     .help = "list the services" },
 { "service SERVICE move TARGET [--cold]", cmd_service, "service-move",
-    .help = "run a service on the node TARGET",
+    .help = "move a service, or migrate a guest",
     .options = "--cold  reboot a guest there, instead of migrating it",
     .example = "service db move beta" },
 { "service SERVICE stop", cmd_service, "service-stop",

@@ -3,6 +3,7 @@
 
 /* Health checks of quorum, peers, fencing, links, lockspaces and the key. */
 
+#include "config/conf_storage.h"
 #include "config/service_keys.h"
 #include "health_check.h"
 #include "ipc/proto.h"
@@ -542,9 +543,11 @@ fence_none(struct health *h)
 static void
 report_jobs(struct health *h, const char *nodes, const char *cause)
 {
+	struct row q;
+	const bool pair = only_row(h, A_QUORUM, &q) && num(&q, "two_node") != 0;
+
 	if (nodes[0] != '\0')
-		health_report(h, "", 0,
-		    "add a fence level with a power switch or a watchdog",
+		health_report(h, "", 0, conf_advise_level(pair),
 		    "jobs on %s will not move after a power loss, because %s",
 		    nodes, cause);
 }

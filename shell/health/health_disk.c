@@ -3,6 +3,7 @@
 
 /* Health checks of the disks and the free space of mounted volumes. */
 
+#include "host/disk_queue.h"
 #include "ipc/reason.h"
 #include "health_check.h"
 
@@ -34,22 +35,28 @@ choose_next(const char *cause, const char *usual)
 	}
 }
 
-/* One line for each fault of the kind: "disk DEVICE FACT FILE: CAUSE". */
+/* "disk DEVICE FACT FILE: CAUSE" */
+static void
+report_row(struct health *h, const struct row *r, const char *fact,
+    const char *next)
+{
+	char name[64];
+
+	file_name(r, name, sizeof(name));
+	health_report(h, str(r, "fs"), num(r, "since_us"), next,
+	    "disk %s %s %s: %s", find_mount_device(h, str(r, "mount")), fact,
+	    name, str(r, "cause"));
+}
+
 static void
 report_disk(struct health *h, const char *kind, const char *fact,
     const char *next)
 {
-	char name[64];
 	struct row r;
 	unsigned i = 0;
 
-	while (next_fault(h, kind, &i, &r)) {
-		file_name(&r, name, sizeof(name));
-		health_report(h, str(&r, "fs"), num(&r, "since_us"),
-		    choose_next(str(&r, "cause"), next), "disk %s %s %s: %s",
-		    find_mount_device(h, str(&r, "mount")), fact, name,
-		    str(&r, "cause"));
-	}
+	while (next_fault(h, kind, &i, &r))
+		report_row(h, &r, fact, choose_next(str(&r, "cause"), next));
 }
 
 void
@@ -75,9 +82,14 @@ fs_writes_held(struct health *h)
 void
 fs_no_queue(struct health *h)
 {
-	report_disk(h, "unqueued", "does not wait for a lost path to",
-	    "set \"no_path_retry queue\" in multipath.conf, then run: "
-	    "multipathd reconfigure");
+	char next[QUEUE_REMEDY];
+	struct row r;
+	unsigned i = 0;
+
+	while (next_fault(h, "unqueued", &i, &r)) {
+		disk_queue_advise(str(&r, "cause"), next);
+		report_row(h, &r, "does not wait for a lost path to", next);
+	}
 }
 
 /* The mount words the cause; see probe_watch() in libgfs. */

@@ -402,14 +402,18 @@ static const struct condition table[] = {
 		"open_by_handle_at, and mount again.",
 		"Return to the previous kernel, and report the message." } },
 	{ "FS_NO_QUEUE", SEV_WARNING, SCOPE_MOUNT, fs_no_queue,
-	    "A multipath map beneath a volume fails requests while it "
-	    "has no path. A write that fails in this way ends the "
-	    "mount, and the node must be fenced. The check cannot see a "
-	    "number in no_path_retry, which ends the queueing after that "
-	    "many path checks.",
-	    { "The map lacks the feature queue_if_no_path." },
+	    "A volume's disk fails requests within an hour if its array is "
+	    "away. Such a write ends the mount, and the node needs a fence or "
+	    "a reboot. The check misses a number in no_path_retry, and the "
+	    "timeouts of Fibre Channel, SAS and hypervisors.",
+	    { "A multipath map lacks the feature queue_if_no_path.",
+		"An iSCSI disk without multipath, or a controller of NVMe over "
+		"Fabrics, has its default timeouts." },
 	    { "Set \"no_path_retry queue\" in multipath.conf, also for a "
-	      "single path, and run \"multipathd reconfigure\"." } },
+	      "single path, and run \"multipathd reconfigure\".",
+		"Without multipath, run the commands that \"health\" prints, and "
+		"make them last: see WHEN PATHS TO THE DISK FAIL in "
+		"clusterd-admin(7)." } },
 	{ "FS_ONE_PATH", SEV_WARNING, SCOPE_NODE, fs_one_path,
 	    "A volume is mounted from a single path of a multipath disk, so "
 	    "the loss of that path ends the mount.",
@@ -661,7 +665,8 @@ static const struct condition table[] = {
 	    { "Type \"why service\" with its name for the obstacle on "
 	      "each node.",
 		"Add a fence level with a power switch or a watchdog: see "
-		"clusterd-fencing(7)." } },
+		"clusterd-fencing(7). After a storage fence, that level needs "
+		"a witness or a quorum disk in place of two_node." } },
 	{ "SERVICE_UNREADY", SEV_WARNING, SCOPE_CLUSTER, check_service_unready,
 	    "A service runs, or a guest is stopped, but one of its nodes is "
 	    "not ready for it, or ranks last for a guest. A node in standby is "
@@ -679,7 +684,8 @@ static const struct condition table[] = {
 	    "it is off.",
 	    { "The node has no power switch, and no watchdog in a level of its "
 	      "own." },
-	    { "Add such a level after the others: see clusterd-fencing(7).",
+	    { "Add such a level after the others: see clusterd-fencing(7). "
+	      "A pair first replaces two_node by a witness or a quorum disk.",
 		"Or, after each such failure, switch the node off by hand, "
 		"and type \"fence confirm\" with its name." } },
 	{ "FENCE_DEVICE", SEV_WARNING, SCOPE_CLUSTER, fence_device,

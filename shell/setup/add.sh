@@ -230,6 +230,7 @@ check_volumes() {
 			unproven="$unproven $fs"
 		fi
 		compare_disk "$member" "$path"
+		plan_queue 1 added "$path" >>"$tmp/limits"
 		case $unproven in
 		*" $fs") compare_journals "$path" ;;
 		*) check_space "$fs" ;;
@@ -351,6 +352,7 @@ plan_add() {
 	answers 1 finding | while IFS= read -r finding; do
 		item "Warning on $new: $finding"
 	done
+	[ ! -e "$tmp/limits" ] || cat "$tmp/limits"
 	[ "$votes" != 0 ] || item "Warning: $new has votes: 0 in the file, and stays without a vote."
 	item "Start clusterd on $new, and enable it at boot."
 	! has 1 direct || item "$new has no systemd: make it run clusterd at boot yourself."

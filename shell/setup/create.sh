@@ -7,6 +7,7 @@
 
 UNCLEAN='dirty|frozen|damaged'
 WAIVED='you gave --no-reservations'
+ARRAY_WAIT=5 # seconds of a fence on LIO, or on a map of SCSI paths
 
 parse_create() {
 	cluster='' disk='' quorum='' arbiter='' timeout='' watchdog='' unreserved=''
@@ -249,6 +250,18 @@ choose_settings() {
 	done
 }
 
+# describe_wait SECONDS: from a failure to the end of a fence that takes so long.
+describe_wait() {
+	set -- $(($(setting seconds.silence) + $1)) $(($(setting seconds.loss) + $1))
+	[ "$1" = "$2" ] && say "about $1 s" || say "$1 to $2 s"
+}
+
+plan_watchdog_cost() {
+	item "After $((${reset%s} / 2)) s without quorum, as in the reboot of a switch, every node ends its mounts, services and guests, and is reset if that fails."
+	[ "$(count_links 1)" -gt 1 ] ||
+	    item "To avoid that, give each host a second link, on another switch: HOST=ADDRESS,ADDRESS."
+}
+
 # Sets reset to the watchdog's timeout, or unwatched to the reason for none.
 offer_watchdog() {
 	unwatched=${pair:+"two hosts need --witness or --quorum-disk for a watchdog"}
@@ -269,7 +282,9 @@ offer_watchdog() {
 		answer=''
 		if [ -z "$yes" ] && [ -t 0 ]; then
 			say "A watchdog resets a host that hangs or is isolated, so that its services"
-			printf 'fail over, after %s.  Use the watchdogs? [y/n] ' "$delay"
+			say "fail over, after $(describe_wait "${delay% s}").  That has a cost:"
+			plan_watchdog_cost
+			printf 'Use the watchdogs? [y/n] '
 			read -r answer
 		fi
 		case $answer in [Yy] | [Yy]es) ;; *) unwatched="all hosts have one, and --watchdog would use it" ;; esac
@@ -294,6 +309,40 @@ plan_format() {
 	item "ERASE $(describe_disk), and make the volume \"data\"."
 }
 
+plan_failover() {
+	off='wait for an operator'
+	[ -z "$reset" ] || off="fail over after $(describe_wait "${delay% s}"), by the watchdog"
+	say "When a node fails:"
+	item "The others notice that after $timeout, which the following times include.  --failure-timeout changes it${reset:+, and the timeout of the watchdog, $reset; no reload can change it later}."
+	if [ -n "$unreserved" ]; then
+		item "Its files, guests and other services $off."
+		return
+	fi
+	settle=0
+	# shellcheck disable=SC2086 # lists
+	! { first_with assumption $nodes || first_with data.scsi_map $nodes; } >/dev/null || settle=$ARRAY_WAIT
+	item "Its files are free after $(describe_wait $settle), by the reservation."
+	item "Guests whose entry has \"failover: reservation\" then boot on another node."
+	item "Other guests and services $off."
+}
+
+plan_outage() {
+	say "When all links fail for longer than $timeout, as in the reboot of a switch:"
+	if [ -n "$pair" ] && [ -z "$unreserved" ]; then
+		item "One node fences the other, whose programs lose their open files, and whose guests end.  Use --witness or --quorum-disk to avoid that, or a second link on another switch: HOST=ADDRESS,ADDRESS."
+		return
+	fi
+	if [ -n "$reset" ]; then
+		plan_watchdog_cost
+	else
+		item "The volume blocks until the links return.  No mount, service or guest ends."
+	fi
+	[ -n "$unreserved" ] ||
+	    item "Guests with \"failover: reservation\" are paused while their node has no quorum and cannot read its key on the disk."
+	[ -z "$quorum$witness" ] ||
+	    item "But a node that keeps quorum through the ${witness:+witness}${quorum:+quorum disk} treats the others as failed."
+}
+
 print_plan() {
 	read_plan
 	frees=$(setting "frees.$(name_of 1)")
@@ -313,17 +362,20 @@ print_plan() {
 	[ -n "$unreserved" ] || ! h=$(first_with assumption $nodes) ||
 	    item "$(fact "$h" assumption); see \"Arrays\" in clusterd-fencing(7)."
 	[ -n "$reset" ] || item "Use no watchdog: $unwatched"
-	[ -z "$reset" ] ||
-	    item "With the watchdog's timeout of $reset, a lost node's services fail over after $delay."
+	for h in $nodes; do
+		plan_queue "$h" data "$disk"
+	done
 	plan_addresses "$nodes"
 	plan_warnings
 	! has 1 data.unstable || [ -n "$unreserved" ] ||
 	    item "Warning W107: $disk can be another disk after a boot, and that node then mounts nothing.  Give the disk a lasting link with a rule of udev, and name that link."
+	plan_failover
+	plan_outage
 	say "An operator is needed:"
 	if [ "$frees" = nothing ]; then
 		item "After each failure of a node, because nothing fences it.  Its files stay blocked until you switch it off and type \"fence confirm NODE\"."
 	elif [ "$frees" != all ]; then
-		item "For the services and the programs' locks of a failed node, because a reservation stops only its writes.  They wait until it returns, or you switch it off and type \"fence confirm NODE\".  The volume recovers by itself."
+		item "For those other guests and services, and the programs' locks of a failed node, because a reservation stops only its writes.  They wait until it returns, or you switch it off and type \"fence confirm NODE\".  The volume recovers by itself."
 	fi
 	[ -z "$pair" ] || [ -z "$unreserved" ] ||
 	    item "Whenever one host is down, because the other has no quorum.  Use --witness or --quorum-disk to avoid that."

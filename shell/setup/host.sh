@@ -156,6 +156,8 @@ step_disk() {
 	say "$1.user=$(print_user)"
 	say "$1.heads=$(print_heads)"
 	sed "s/^/$1./" "$tmp/volume"
+	{ printf 'limit=\nremedy=\n' && clustershell cluster facts --queue "$device"; } | sed "s/^/$1./"
+	[ "$path" = "$whole" ] || [ ! -d "$path/device/scsi_disk" ] || say "$1.scsi_map=yes"
 	[ "$(cat "$sys/ro")" = 0 ] || die "$2 is read-only: let this host write to it"
 	case $2 in
 	/dev/[sv]d[a-z]* | /dev/xvd[a-z]* | /dev/nvme[0-9]* | /dev/dm-*)

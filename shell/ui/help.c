@@ -68,6 +68,8 @@ cmd_help(struct shell *sh, const struct command *cmd)
 
 	/* The parser resolves a synonym or a prefix. */
 	(void)strlcpy(topic, cmd->arg, sizeof(topic));
+	if (strcmp(topic, "guest") == 0 || strcmp(topic, "migrate") == 0)
+		(void)strlcpy(topic, "service", sizeof(topic));
 	grammar_next((char *[]){ topic }, 1, &c);
 	if (!all && c.n > 0)
 		(void)strlcpy(topic, c.t[0].form->syntax,

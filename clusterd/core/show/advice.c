@@ -181,6 +181,18 @@ never_heard(const struct node *nd, const struct vote_nodes *nodes)
 	return nodes->n > 0;
 }
 
+/* Would the quorum device, which does not work, give the missing votes? */
+static bool
+lacks_device(const struct node *nd, const struct quorum_info *q)
+{
+	struct device_info d;
+
+	member_device(nd->member, &d);
+	return q->device == QUORUM_DEVICE_AWAY && d.answered && !d.works &&
+	    !q->waits_for_all &&
+	    q->votes + nd->conf->quorum.device_votes >= q->needed;
+}
+
 /* advice.1 and advice.2.  An expired lease has no step: a view follows. */
 static void
 describe_return(const struct node *nd, bool loser, char *text, size_t size)
@@ -200,6 +212,11 @@ describe_return(const struct node *nd, bool loser, char *text, size_t size)
 	}
 	if (!q.quorate && show_refused(nd, raw, sizeof(raw)) != 0)
 		len = (size_t)snprintf(text, size, "%.160s; ", raw);
+	else if (!q.quorate && !loser && lacks_device(nd, &q))
+		len = (size_t)snprintf(text, size, "%s; otherwise ",
+		    nd->conf->qdevice.kind == QDEVICE_WITNESS ?
+			"start the witness, or restore access to it" :
+			"restore access to the quorum disk");
 	else if (!q.quorate && !loser && never_heard(nd, &q.missing))
 		len = (size_t)snprintf(text, size,
 		    "check that no firewall drops UDP port %u; ", q.port);

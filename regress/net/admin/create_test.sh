@@ -288,13 +288,21 @@ watchdog_body() {
 	must beta "ln -s $W/managed /etc/systemd/system.conf.d"
 	ends 107 'fencing: manual.*--watchdog would use it' \
 	    "$CS" cluster create demo /run/disk alpha beta gamma </dev/null
+	said 'files, guests and other services wait for an operator.*No mount, service or guest ends'
+	ends 107 'fail over after 70 to 74 s.*After 9 s without quorum.*through the witness' \
+	    "$CS" cluster create demo /run/disk alpha beta --watchdog --witness gamma \
+	    --failure-timeout 5s </dev/null
 	atf_check ls managed
 	atf_check test ! -e alpha/etc/systemd/system.conf.d
 	ends 1 'The set-up is unfinished' python3 "$SRC/regress/rig/net/terminal.py" 100 \
 	    "$CS" cluster create demo /run/disk alpha beta gamma <<-EOF
-	see fail over, after 232 s
+	see fail over, after about 262 s
+	see After 30 s without quorum
+	see a second link
+	see Use the watchdogs
 	enter y
 	see mask sleep.target
+	see files, guests and other services fail over after about 262 s
 	see Type demo
 	enter demo
 	EOF
@@ -321,6 +329,15 @@ trial_body() {
 	printf '#!/bin/sh\necho "it forgets its keys" >&2; echo "on LIO, it waits" >&2\n' >bin/clusterd-reserve
 	ends 107 'driver: reservation.*Warning: it forgets its keys.*On LIO, it waits.*volume recovers by itself' \
 	    "$CS" cluster create demo /run/disk alpha beta </dev/null
+	said 'files are free after about 10 s.*failover: reservation.*services wait for an operator'
+	said 'One node fences the other.*--quorum-disk to avoid that.*HOST=ADDRESS,ADDRESS'
+	# That advice is accepted.
+	new_disk quorum 2M
+	must alpha 'ip address add 10.1.0.1/24 dev eth0'
+	must beta 'ip address add 10.1.0.2/24 dev eth0'
+	ends 107 'No mount, service or guest ends.*are paused.*through the quorum disk' \
+	    "$CS" cluster create demo /run/disk alpha=10.0.0.1,10.1.0.1 beta=10.0.0.2,10.1.0.2 \
+	    --quorum-disk "$(cat quorum.loop)" </dev/null
 	# This disk claims to have reservations, but accepts every write.
 	printf '#!/bin/sh\n' >bin/clusterd-reserve
 	ends 1 'two_node: true.*accepts a write from this host without its key' create alpha beta

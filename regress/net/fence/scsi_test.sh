@@ -159,6 +159,16 @@ load_mounts_body() {
 	nodes reserve_faults " " "busy_mount busy_map protected_cache"
 }
 
+atf_test_case faults_outage
+faults_outage_head() {
+	atf_set descr "after the remedy of FS_NO_QUEUE, an absent array costs no mount"
+	atf_set require.progs "dmsetup tgtd udevadm"
+	atf_set timeout 900
+}
+faults_outage_body() {
+	nodes reserve_faults " " "old_write outage"
+}
+
 atf_test_case driver_after_fence_scsi
 driver_after_fence_scsi_body() {
 	nodes reserve_nodes "a b" "scsi 1"
@@ -227,6 +237,7 @@ atf_init_test_cases() {
 	atf_add_test_case faults_arrays
 	atf_add_test_case faults_keys
 	atf_add_test_case faults_tgt
+	atf_add_test_case faults_outage
 	atf_add_test_case load_holders
 	atf_add_test_case load_stalls
 	atf_add_test_case load_mounts

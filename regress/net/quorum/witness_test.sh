@@ -50,6 +50,15 @@ survivor_body() {
 	done
 	$L kill alpha
 	is beta '.quorate and .votes == 2 and .device_voting'
+
+	# If the witness was down too, the next step names it, and works.
+	$L start alpha
+	is beta '.quorate and .votes == 3 and .device_voting'
+	$L witness kill
+	$L kill alpha
+	await_text beta health 'start the witness'
+	$L witness start
+	is beta '.quorate and .votes == 2 and .device_voting'
 }
 survivor_cleanup() { cleanup; }
 

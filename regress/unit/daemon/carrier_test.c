@@ -6,6 +6,9 @@
  * A macvlan stands for a VLAN, and for a bridge's port with a cable.
  */
 
+#include <sys/socket.h>
+
+#include <linux/rtnetlink.h>
 #include <poll.h>
 #include <sched.h>
 
@@ -70,6 +73,20 @@ ATF_TC_BODY(plain, tc)
 				"ip route add default dev cable"));
 }
 
+/* The kernel accepts an IPv4 address of 16 bytes, but logs a warning. */
+ATF_TC_WITHOUT_HEAD(address_length);
+ATF_TC_BODY(address_length, tc)
+{
+	char request[256];
+	int ends[2];
+
+	ATF_REQUIRE(
+	    socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, ends) == 0);
+	(void)carrier_detect(ends[0], "10.0.0.1", "10.0.0.2");
+	ATF_CHECK_EQ(NLMSG_LENGTH(sizeof(struct rtmsg)) + 2 * RTA_LENGTH(4),
+	    recv(ends[1], request, sizeof(request), 0));
+}
+
 ATF_TC_WITHOUT_HEAD(ipv6);
 ATF_TC_BODY(ipv6, tc)
 {
@@ -102,6 +119,7 @@ ATF_TC_BODY(bridge, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, plain);
+	ATF_TP_ADD_TC(tp, address_length);
 	ATF_TP_ADD_TC(tp, ipv6);
 	ATF_TP_ADD_TC(tp, bridge);
 	return atf_no_error();
