@@ -14,8 +14,8 @@ WAYS_SRCS := $(sort $(wildcard regress/rig/net/ways*.c))
 $(call prog,regress/rig/net/matrix,$(sort $(wildcard regress/rig/net/matrix*.c)) $(WAYS_SRCS),-pthread)
 $(call prog,regress/rig/net/hop,regress/rig/net/hop.c $(WAYS_SRCS),-pthread)
 
-# suite.sh preloads the first library into jq, and tests the others into mount.gfs.
-PRELOADS := $(addprefix regress/rig/net/,jq_start stall count_requests)
+# suite.sh preloads the first library into jq, and tests the others into the product.
+PRELOADS := $(addprefix regress/rig/net/,jq_start stall count_requests reservations)
 LIBS += $(PRELOADS:%=$(O)/%.so)
 SRCS += $(PRELOADS:%=%.c)
 $(PRELOADS:%=$(O)/%.so): %.so: %.o
