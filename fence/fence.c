@@ -119,7 +119,7 @@ fence_request(struct rbuf *r)
 		a.outvoted = rbuf_u8(r) != 0;
 	if (rbuf_left(r) > 0)
 		a.unkeyed = rbuf_u32(r);
-	if (!rbuf_done(r) || a.action < FENCE_OFF || a.action > FENCE_UNFENCE)
+	if (!rbuf_done(r) || a.action < FENCE_OFF || a.action > FENCE_SETTLE)
 		fatalx("engine: malformed M_FENCE_START");
 	revision_ask(&a);
 }

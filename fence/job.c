@@ -39,6 +39,7 @@
 #define SILENT_US UINT64_C(3000000) /* the engine is stalled */
 
 enum {
+	CHECKS_MAX = 2,
 	JOBS_MAX = 128
 };
 
@@ -105,7 +106,7 @@ answer_job(struct job *j, struct job_answer a, const char *result, bool routine)
 	agent_output_hide(&j->secrets, j->text, strlen(j->text), false);
 	snprintf(line, sizeof(line), "%s%s%s", result,
 	    j->text[0] != '\0' ? ": " : "", j->text);
-	if (routine)
+	if (routine || j->r.task != 0)
 		log_debug("node %s: device %s: %s", j->r.victim->name,
 		    j->r.device->name, line);
 	else
@@ -248,7 +249,7 @@ job_refuse(const struct job_request *r, const char *why)
 {
 	struct job_answer a = { r->req, false, 0, why };
 
-	if (r->action == FENCE_TEST)
+	if (r->action == FENCE_TEST || r->action >= FENCE_CHECK)
 		a.verdict = PLUG_BUSY;
 	else if (r->action == FENCE_UNFENCE)
 		a.verdict = FENCE_FABRIC; /* it may need unfencing */
@@ -280,13 +281,14 @@ jobs_drop(void)
 /* Scheduling. */
 
 static unsigned
-count_active_jobs(const struct conf_device *d)
+count_active_jobs(const struct job *like)
 {
 	const struct job *j;
 	unsigned n = 0;
 
 	TAILQ_FOREACH(j, &jobs, entry)
-		n += j->r.device == d && j->phase != PHASE_WAITS;
+		n += j->r.device == like->r.device && j->phase != PHASE_WAITS &&
+		    (j->r.task == FENCE_CHECK) == (like->r.task == FENCE_CHECK);
 	return n;
 }
 
@@ -401,6 +403,7 @@ end_test(const struct conf_device *d)
 
 	TAILQ_FOREACH(j, &jobs, entry)
 		if (j->r.device == d && j->r.action == FENCE_TEST &&
+		    j->r.task != FENCE_CHECK && j->r.task != FENCE_REGISTER &&
 		    j->phase != PHASE_WAITS && j->phase != PHASE_ENDS) {
 			struct job_answer a = { j->r.req, false, PLUG_BUSY,
 				"the device was needed for a fence" };
@@ -438,10 +441,11 @@ serve_job(struct job *j)
 	if ((!j->agent->known && !j->hurries) ||
 	    (j->r.action == FENCE_OFF && is_switched_on(j)))
 		return;
-	most = MAX(j->r.device->at_once, 1u);
-	if (j->r.action == FENCE_OFF && count_active_jobs(j->r.device) >= most)
+	most = j->r.task == FENCE_CHECK ? CHECKS_MAX :
+					  MAX(j->r.device->at_once, 1u);
+	if (j->r.action == FENCE_OFF && count_active_jobs(j) >= most)
 		end_test(j->r.device);
-	if (count_active_jobs(j->r.device) < most)
+	if (count_active_jobs(j) < most)
 		begin_job(j);
 }
 

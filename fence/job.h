@@ -4,9 +4,11 @@
 /*
  * A job is a request of the engine: one action on one device for one node.
  *
- * job.1  At most at_once jobs run on a device; the others wait.
+ * job.1  At most at_once jobs run on a device; the others wait.  FENCE_CHECK
+ *        only reads, so it has its own limit, and no fence cancels it.
  * job.2  An "off" goes first, and cancels tests on its device.  An unfence also
- *        goes first, but cancels nothing.
+ *        goes first, but cancels nothing.  FENCE_REGISTER is not cancelled,
+ *        since its outcome would then be unknown.
  * job.3  A job's timeout counts from its start, but ends at most twice that
  *        time after the request.
  * job.4  A cancelled job keeps its place until all processes of its agent have
@@ -40,6 +42,7 @@ struct job_request {
 	bool	 outvoted;
 	/* For driver: reservation. */
 	const struct conf *conf;
+	enum fence_action task;	/* of a FENCE_TEST: FENCE_CHECK or later, or 0 */
 	uint32_t unkeyed;	/* the volumes that do not have our key yet */
 };
 

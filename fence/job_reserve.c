@@ -73,6 +73,9 @@ has_carrier(const struct conf_node *n)
 bool
 job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 {
+	static const char *const tasks[] = { "prove", [FENCE_CHECK] = "check",
+		[FENCE_PREPARE] = "prepare", [FENCE_REGISTER] = "register",
+		[FENCE_RESERVE] = "reserve", [FENCE_SETTLE] = "settle" };
 	const struct conf_node *me = conf_node(j->r.conf, self);
 	const uint32_t ours = conf_volumes_of(j->r.conf, self);
 	const uint32_t theirs = conf_volumes_of(j->r.conf, j->r.victim->id);
@@ -85,7 +88,7 @@ job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 	if (j->r.action == FENCE_UNFENCE)
 		r.registered = ours & ~j->r.unkeyed;
 	else if (j->r.action == FENCE_TEST) {
-		r.action = "prove";
+		r.action = tasks[j->r.task];
 		r.disks &= ~j->r.unkeyed;
 	} else if (me == NULL || r.disks != theirs ||
 	    (theirs == 0 && !j->r.outvoted)) {

@@ -77,6 +77,10 @@ start_request(const struct asked *a)
 	r.victim = get_target_node(a->node, a->device);
 	r.device = &conf->devices[a->device];
 	r.cluster = conf->cluster;
+	if (a->action >= FENCE_CHECK) {
+		r.task = a->action;
+		r.action = FENCE_TEST;
+	}
 	i = r.victim - conf->nodes;
 	if (a->action == FENCE_OFF) {
 		offs[i].recent_until = clock_boot_us() + RESUME_US;

@@ -87,6 +87,19 @@ put_node_ids(const struct conf *c, struct wbuf *w)
 	wbuf_bytes(w, "\n", 1);
 }
 
+/* The nodes that need a key on the disk of the previous line. */
+static void
+put_users(const struct conf *c, const struct conf_fs *fs, struct wbuf *w)
+{
+	char line[16];
+
+	for (unsigned i = 0; i < c->nnodes; i++) {
+		snprintf(line, sizeof(line), "user=%u\n", c->nodes[i].id);
+		if (conf_fs_on_node(fs, c->nodes[i].id))
+			wbuf_bytes(w, line, strlen(line));
+	}
+}
+
 /* A program before 0.5.0 refuses these lines, so the defaults are not sent. */
 static void
 put_settings(const struct conf_device *d, struct wbuf *w)
@@ -123,8 +136,11 @@ conf_reservation_put(const struct conf *c, const struct reserve_request *r,
 		snprintf(line, sizeof(line), "%s=%s %s\n",
 		    (r->registered >> i & 1) != 0 ? "registered" : "disk",
 		    c->fs[i].name, c->fs[i].device);
-		if ((r->disks >> i & 1) != 0)
-			wbuf_bytes(w, line, strlen(line));
+		if ((r->disks >> i & 1) == 0)
+			continue;
+		wbuf_bytes(w, line, strlen(line));
+		if (strcmp(r->action, "reserve") == 0)
+			put_users(c, &c->fs[i], w);
 	}
 	wbuf_bytes(w, "end=\n", 5);
 }

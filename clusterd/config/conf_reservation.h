@@ -18,6 +18,8 @@
 #define RESERVE_ON_LIO "on LIO, "
 #define RESERVE_ASSUMPTION RESERVE_ON_LIO "a fence waits %u s and assumes " \
 	"that the array has finished the lost node's writes by then"
+/* The test of every release has these words for a missing reservation. */
+#define RESERVE_MISSING "the disk is not reserved"
 
 _Static_assert(CONF_FS_MAX <= 32, "a set of volumes has 32 bits");
 
@@ -36,7 +38,7 @@ uint32_t conf_volumes_kept(const struct conf *now, const struct conf *old,
 	    uint32_t set);
 
 struct reserve_request {
-	const char *action;	/* on, off, prove or probe */
+	const char *action;	/* see serve_request() of that program */
 	const char *statedir;	/* or NULL */
 	uint16_t self, target;
 	uint32_t disks;

@@ -403,7 +403,16 @@ enum fence_action {
 	 * Lets the local node use the shared disks again.  The answer has
 	 * FENCE_FABRIC if the device needs that.
 	 */
-	FENCE_UNFENCE
+	FENCE_UNFENCE,
+	/*
+	 * Jobs of driver: reservation for the local node (node_repair.c).  They
+	 * are answered like FENCE_TEST, and only PLUG_ON is a success.
+	 */
+	FENCE_CHECK,	/* PLUG_UNSAFE: no reservation; PLUG_CUT: no key */
+	FENCE_PREPARE,
+	FENCE_REGISTER,
+	FENCE_RESERVE,
+	FENCE_SETTLE	/* PLUG_UNSAFE: a registration may still act */
 };
 
 /* In M_FENCE_DONE after FENCE_TEST, in place of enum fence_proof. */

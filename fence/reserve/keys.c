@@ -35,6 +35,8 @@
 
 #include "reserve.h"
 
+#define NO_RECORD "no file can be created in /run"
+
 static bool
 check_own_key(struct disk *d, uint64_t key)
 {
@@ -80,18 +82,39 @@ check_no_twin(struct disk *d, unsigned twin)
 static enum pr_result
 register_path(struct path *p, uint64_t key, uint64_t fresh)
 {
-	const enum pr_result result = pr_send(p, PR_REGISTER, 0, fresh);
+	enum pr_result result;
 
+	if (!outcome_open()) {
+		strlcpy(p->error, NO_RECORD, sizeof(p->error));
+		return PR_FAILED;
+	}
+	result = pr_send(p, PR_REGISTER, 0, fresh);
+	outcome_close(fresh == 0 || result != PR_FAILED || p->declined);
 	return result == PR_CONFLICT ? pr_send(p, PR_REGISTER, key, key) :
 				       result;
+}
+
+/* mpathpersist may succeed although a path has not answered. */
+static bool
+register_map(struct disk *d, uint64_t key, bool persist)
+{
+	const unsigned up = survey_count_paths(d, false);
+	bool done;
+
+	if (!outcome_open())
+		return disk_fail(d, NO_RECORD);
+	done = multipath_register(d, key, persist) &&
+	    survey_take(d, 1, ASK_PROOF, key);
+	outcome_close(done && survey_count_paths(d, true) >= up);
+	return done;
 }
 
 /*
  * On a map only one path is registered here (keys.8).  mpathpersist does the
  * rest, so that multipathd learns the key for paths that return.
  */
-static bool
-register_disk(struct disk *d, uint64_t key)
+bool
+keys_register_probed(struct disk *d, uint64_t key)
 {
 	const bool per_path = survey_has_key_per_path(d);
 	struct path *p, *first = NULL, *failed = d->paths;
@@ -126,9 +149,8 @@ register_disk(struct disk *d, uint64_t key)
 		    failed->error);
 	if (!survey_take(d, 1, ASK_KEYS, 0) || !survey_check_agreement(d))
 		return false;
-	if (per_path && !multipath_register(d, key, !first->no_persistence))
-		return false;
-	if (!survey_take(d, 1, ASK_PROOF, key))
+	if (!(per_path ? register_map(d, key, !first->no_persistence) :
+			 survey_take(d, 1, ASK_PROOF, key)))
 		return false;
 	/* The test before a mount judges the flushes. */
 	(void)proof_refresh_map(d);
@@ -140,7 +162,7 @@ register_disk(struct disk *d, uint64_t key)
 bool
 keys_register(struct disk *d, uint64_t key)
 {
-	return keys_probe(d, ASK_NAMES, key) && register_disk(d, key);
+	return keys_probe(d, ASK_NAMES, key) && keys_register_probed(d, key);
 }
 
 bool
@@ -151,6 +173,11 @@ keys_reserve(struct disk *d, uint64_t key)
 	if (!survey_take(d, 1, ASK_KEYS, 0) || !survey_check_users(d, key) ||
 	    !survey_check_agreement(d) || !check_own_key(d, key))
 		return false;
+	for (unsigned i = 0; i < d->nusers; i++) /* repair.2 */
+		if (survey_find_key(d, d->users[i]) == NULL)
+			return disk_fail(d,
+			    "a reservation would cut off node %u, which has no key",
+			    KEY_NODE(d->users[i]));
 	/* keys.8.  A conflict means no key, or another node's reservation. */
 	PATH_FOREACH(p, d) {
 		const enum pr_result result = p->type != PR_NONE ?
@@ -203,7 +230,7 @@ keys_unfence(struct disk *disks, unsigned n, uint64_t key)
 			return false;
 	for (d = disks; d < disks + n; d++)
 		if (!d->registered &&
-		    !(register_disk(d, key) && keys_reserve(d, key)))
+		    !(keys_register_probed(d, key) && keys_reserve(d, key)))
 			return false;
 	return true;
 }

@@ -19,6 +19,7 @@
 #include "base/usage.h"
 #include "config/conf_key.h"
 #include "config/conf_reservation.h"
+#include "host/volume_id.h"
 #include "reserve.h"
 
 enum {
@@ -26,6 +27,8 @@ enum {
 	WRITE_REFUSED = 2,
 	PROBE_FOREIGN = 3
 };
+
+#define RUN_DIR "/run" /* a reboot empties it */
 
 static struct disk disks[CONF_FS_MAX];
 
@@ -79,6 +82,26 @@ struct request {
 	bool has_nodes, lio, complete;
 };
 
+/*
+ * A check is frequent, so it reads no block, and skips a bad disk.  The search
+ * for a tag does read, and can hang despite a kill, so checks take turns in it.
+ */
+static void
+open_for_check(struct disk *d, const char *device)
+{
+	const int fd = volume_is_tag(device) ?
+	    open(RUN_DIR "/clusterd.check", O_RDONLY | O_CREAT | O_NOFOLLOW,
+		0600) :
+	    -1;
+
+	if (fd != -1)
+		(void)flock(fd, LOCK_EX);
+	if (!disk_open(d, device, NULL))
+		d->npaths = 0;
+	if (fd != -1)
+		close(fd);
+}
+
 /* The value is "NAME DEVICE". */
 static void
 add_disk(struct request *r, char *value, bool registered)
@@ -92,7 +115,14 @@ add_disk(struct request *r, char *value, bool registered)
 	(void)snprintf(d->name, sizeof(d->name), "volume %s", name);
 	(void)snprintf(table, sizeof(table), "%s:%s", r->cluster, name);
 	d->registered = registered;
-	if (!disk_open(d, value, table))
+	if (d == disks && strcmp(r->action, "register") == 0 &&
+	    !outcome_track(RUN_DIR, r->key)) {
+		perror(RUN_DIR);
+		exit(1);
+	}
+	if (strcmp(r->action, "check") == 0)
+		open_for_check(d, value);
+	else if (!disk_open(d, value, table))
 		exit(report(1));
 }
 
@@ -105,6 +135,16 @@ add_nodes(struct request *r, char *value)
 	while ((id = strsep(&value, ",")) != NULL)
 		r->nodes[KEY_NODE(parse_key(r->cluster, id))] = true;
 	r->has_nodes = true;
+}
+
+static void
+add_user(const struct request *r, const char *id)
+{
+	struct disk *d = &disks[MAX(r->ndisks, 1) - 1];
+
+	if (d->nusers == NITEMS(d->users))
+		usage();
+	d->users[d->nusers++] = parse_key(r->cluster, id);
 }
 
 static unsigned
@@ -153,6 +193,8 @@ read_request(struct request *r)
 			add_disk(r, value, false);
 		else if (strcmp(name, "registered") == 0)
 			add_disk(r, value, true);
+		else if (strcmp(name, "user") == 0)
+			add_user(r, value);
 		else if (strcmp(name, "end") == 0)
 			r->complete = true;
 		else
@@ -188,7 +230,8 @@ exclude_earlier_runs(const struct request *r)
  * fence, its registration would succeed, and let that node write again.
  */
 static bool
-unfence(const struct request *r)
+run_exclusively(const struct request *r,
+    bool (*run)(struct disk *, unsigned, uint64_t))
 {
 	static const char marker[] = "shared-initiator";
 	int dir = exclude_earlier_runs(r);
@@ -200,7 +243,7 @@ unfence(const struct request *r)
 		    r->statedir, marker);
 		return false;
 	}
-	if (keys_unfence(disks, r->ndisks, r->key))
+	if (run(disks, r->ndisks, r->key))
 		return true;
 	for (unsigned i = 0; i < r->ndisks; i++)
 		if (disks[i].shared)
@@ -221,7 +264,17 @@ serve_request(void)
 	for (unsigned i = 0; i < r.ndisks; i++)
 		preempt_configure(&disks[i], r.wait, r.lio);
 	if (strcmp(r.action, "on") == 0)
-		return !unfence(&r);
+		return !run_exclusively(&r, keys_unfence);
+	if (strcmp(r.action, "check") == 0)
+		return (int)repair_check(disks, r.ndisks, r.key);
+	if (strcmp(r.action, "prepare") == 0)
+		return !run_exclusively(&r, repair_prepare);
+	if (strcmp(r.action, "register") == 0)
+		return !run_exclusively(&r, repair_register);
+	if (strcmp(r.action, "reserve") == 0)
+		return !run_exclusively(&r, repair_reserve);
+	if (strcmp(r.action, "settle") == 0)
+		return outcome_track(RUN_DIR, r.key) ? (int)outcome_judge() : 1;
 	if (strcmp(r.action, "prove") == 0) {
 		result = proof_run(disks, r.ndisks, r.key, r.target,
 		    r.has_nodes ? r.nodes : NULL);
@@ -325,6 +378,8 @@ main(int argc, char **argv)
 	victim = verb == REMOVE ? parse_key(argv[2], argv[5]) : 0;
 	if (victim == key)
 		usage();
+	if (verb == REGISTER)
+		(void)outcome_track(RUN_DIR, key);
 	strlcpy(d->name, argv[4], sizeof(d->name));
 	if (!disk_open(d, argv[4], NULL))
 		return report(1);

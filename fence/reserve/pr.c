@@ -39,6 +39,7 @@ enum {
 	SCSI_DESIGNATORS_PAGE = 0x83,
 	SCSI_PROTOCOL_ISCSI = 5,
 	SCSI_CONFLICT = 0x18,
+	SENSE_NOT_READY = 2,
 	SENSE_ILLEGAL_REQUEST = 5,
 	SENSE_UNIT_ATTENTION = 6,
 	SENSE_NO_UNIT = 0x25,
@@ -89,6 +90,9 @@ judge_scsi(struct path *p, const sg_io_hdr_t *h, bool *attention)
 	}
 	sense_describe_scsi(p, key, code);
 	*attention = key == SENSE_UNIT_ATTENTION;
+	/* A host or a hypervisor may invent other errors for its own timeout. */
+	p->declined = h->host_status == 0 &&
+	    (key == SENSE_NOT_READY || code >> 8 == SENSE_NO_RESOURCES);
 	/* A missing logical unit or a lack of resources may pass. */
 	if (key != SENSE_ILLEGAL_REQUEST || code >> 8 == SENSE_NO_UNIT ||
 	    code >> 8 == SENSE_NO_RESOURCES)
@@ -437,6 +441,7 @@ send_action(struct path *p, enum pr_action action, uint64_t key, uint64_t other)
 		.data_len = action == PR_CLEAR ? 8 : 16,
 		.cdw10 = codes[action].nvme_action };
 
+	p->declined = false;
 	if (type == PR_OTHER) {
 		strlcpy(p->error, "a foreign type of reservation",
 		    sizeof(p->error));

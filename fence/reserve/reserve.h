@@ -13,6 +13,7 @@
 
 #include "base/buf.h"
 #include "base/compat.h"
+#include "config/conf_limits.h"
 
 enum {
 	DISK_PATHS_MAX = 32,
@@ -40,6 +41,7 @@ struct path {
 	bool	 silent;		/* it is not asked again (paths.2) */
 	bool	 keeps_victim;		/* after a removal (keys.9) */
 	bool	 no_persistence;	/* it has refused to store keys */
+	bool	 declined;		/* its last PR_FAILED came from the disk */
 	bool	 declared_lio;		/* by the operator */
 	enum pr_removal removal;
 	char	 error[96];		/* of its last command that failed */
@@ -75,6 +77,8 @@ struct disk {
 	bool	 shared;		/* its initiator has another key */
 	bool	 foreign;		/* another cluster uses it */
 	unsigned wait;			/* seconds, if the device sets them */
+	unsigned nusers;
+	uint64_t users[CONF_NODES_MAX];	/* a reservation needs these keys */
 	unsigned npaths;		/* those that are up come first */
 	struct path paths[DISK_PATHS_MAX];
 };
@@ -126,6 +130,8 @@ bool	 survey_check_answered(struct disk *);
 bool	 survey_take(struct disk *, unsigned n, enum pr_question, uint64_t key);
 /* The first path that lists the key, or NULL. */
 struct path *survey_find_key(struct disk *, uint64_t);
+/* The paths that have answered, or those of them that accept our key. */
+unsigned survey_count_paths(struct disk *, bool accepting);
 bool	 survey_has_key_per_path(const struct disk *);
 bool	 survey_check_agreement(struct disk *);
 bool	 survey_check_reserved(struct disk *);
@@ -163,9 +169,26 @@ bool	 proof_check_persistence(struct disk *);
 bool	 keys_check_control(struct disk *, uint64_t key);
 bool	 keys_probe(struct disk *, enum pr_question, uint64_t key);
 bool	 keys_register(struct disk *, uint64_t key);
+/* The same, after keys_probe() with ASK_NAMES. */
+bool	 keys_register_probed(struct disk *, uint64_t key);
 bool	 keys_reserve(struct disk *, uint64_t key);
 bool	 keys_clear(struct disk *, uint64_t key);
 bool	 keys_unfence(struct disk *, unsigned n, uint64_t key);
+
+/* outcome.c.  Until outcome_track(), the next two functions do nothing. */
+bool	 outcome_track(const char *dir, uint64_t key);
+/* Before a command that can add a key; on false it must not be sent. */
+bool	 outcome_open(void);
+void	 outcome_close(bool answered);
+/* PROOF_UNSAFE: outcome.2.  PROOF_UNKNOWN: another run has not ended. */
+enum proof_result outcome_judge(void);
+
+/* repair.c */
+/* PROOF_UNSAFE: a disk is not reserved.  Otherwise as far as PROOF_NO_KEY. */
+enum proof_result repair_check(struct disk *, unsigned n, uint64_t key);
+bool	 repair_prepare(struct disk *, unsigned n, uint64_t key);
+bool	 repair_register(struct disk *, unsigned n, uint64_t key);
+bool	 repair_reserve(struct disk *, unsigned n, uint64_t key);
 
 /* preempt.c */
 /* Applies the device's keys "wait" and "lio" to an open disk. */

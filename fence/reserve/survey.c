@@ -19,6 +19,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "config/conf_reservation.h"
 #include "reserve.h"
 
 #define READS 5
@@ -178,6 +179,18 @@ survey_find_key(struct disk *d, uint64_t key)
 	return NULL;
 }
 
+unsigned
+survey_count_paths(struct disk *d, bool accepting)
+{
+	unsigned n = 0;
+	struct path *p;
+
+	PATH_FOREACH(p, d)
+		n += !accepting || p->proof == PR_DONE ||
+		    p->proof == PR_UNSUPPORTED;
+	return n;
+}
+
 /* On NVMe a key belongs to the host, and on SCSI to one path. */
 bool
 survey_has_key_per_path(const struct disk *d)
@@ -230,7 +243,8 @@ survey_check_reserved(struct disk *d)
 	PATH_FOREACH(p, d)
 		if (p->type == PR_NONE)
 			return disk_fail(d,
-			    "the disk is not reserved on path %s, so every host "
+			    RESERVE_MISSING
+			    " on path %s, so every host "
 			    "can write: see \"reserve\" in clusterd-reserve(8)",
 			    p->name);
 	return true;

@@ -16,7 +16,7 @@
  *
  * Without a reservation all nodes can write.  Faults: the agent is slow, fails,
  * or outlives its node's daemon; the disks lose all keys and the reservation,
- * until an operator does the repair of unfence.5.
+ * until an operator or the driver (forget.c) repairs that.
  *
  * With all three of "driver", "storage" and "reserve", nodes also log in to the
  * array again: some or all of their paths then refuse their key, which stays
@@ -37,9 +37,8 @@
  */
 
 #include "core/node/node_internal.h"
-#include "ipc/proto.h"
-#include "coverage.h"
-#include "storage.h"
+#include "config/conf_reservation.h"
+#include "reserve.h"
 
 enum step {
 	RS_DONE = 0, /* an agent has finished */
@@ -48,35 +47,6 @@ enum step {
 	RS_REPAIR,
 	RS_LOGIN,
 	RS_REGISTER
-};
-
-struct disk_user {
-	bool key;
-	uint64_t fenced;     /* the incarnation that lost its key */
-	uint64_t registered; /* the incarnation that has been told so */
-	uint64_t ousted; /* the one whose key a node outside its view removed */
-	uint64_t
-	    told; /* the one that has missed its key, and lacks quorum since */
-	uint64_t loser; /* the one that INV_STALE is about */
-	uint32_t
-	    early; /* a test of its key that began before the registration */
-	uint32_t missed;       /* the last request that has not found its key */
-	enum fence_plug stale; /* PLUG_PATH or PLUG_REFUSED, or 0 */
-	uint64_t last_client;  /* of all nodes, at the last login */
-	uint64_t left;	       /* the incarnation that left last */
-	uint8_t start_overs;
-	uint64_t round; /* start of its key checks; 0: not begun */
-	uint64_t users; /* bit set: lockspace users at that time */
-};
-
-struct sim_reserve {
-	uint16_t device;
-	bool held;     /* the disks are reserved */
-	uint64_t lost; /* time of the last key loss; 0: never */
-	bool undone; /* a node has fenced with a key whose loss it never saw */
-	struct disk_user n[SIM_NODES_MAX];
-	struct sim_coverage coverage;
-	struct rng rng;
 };
 
 static uint64_t
@@ -143,7 +113,8 @@ reserve_draw(struct sim *s, struct conf *c)
 	coverage_draw(s, &s->reserve->coverage, d);
 	if (world_is(s, WORLD_RESERVE))
 		(void)plan(s, RS_LOSE, between(s, 1, 8) * SEC);
-	if (reserve_has_logins(s))
+	forget_draw(s);
+	if (reserve_has_logins(s) && !forget_is_on(s))
 		(void)plan(s, RS_LOGIN, between(s, 1, 4) * SEC);
 	if (world_is(s, WORLD_REGISTER))
 		(void)plan(s, RS_REGISTER, SEC);
@@ -187,6 +158,12 @@ knows(const struct sim *s, unsigned i, unsigned member)
 		    v->incs[k] == s->nodes[member].inc)
 			return true;
 	return false;
+}
+
+bool
+reserve_sees_mount(const struct sim *s, unsigned i, unsigned member)
+{
+	return node_on(s, member) && uses(s, member) && knows(s, i, member);
 }
 
 /*
@@ -349,6 +326,7 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	    reserve_is_ousted(s, i) && !reserve_is_loser(s, i);
 	if (r->n[victim].key && !knows(s, i, victim))
 		r->n[victim].ousted = r->n[victim].registered;
+	forget_check_fence(s, victim);
 	r->n[victim].key = false;
 	if (ev->proof == FENCE_FABRIC)
 		r->n[victim].fenced = s->nodes[victim].inc;
@@ -364,10 +342,13 @@ on(struct sim *s, unsigned i)
 	r->n[i].key = true;
 	r->n[i].stale = PLUG_UNKNOWN;
 	r->n[i].missed = 0;
+	r->n[i].partial = false;
 	chk_key(s, i);
 	if (r->held)
 		return;
 	chk_cut_off(s, i);
+	if (r->lost < r->n[i].round)
+		forget_check_paths(s, i);
 	r->held = true;
 	sim_trace(s, "n%u reserves the disks", s->nodes[i].id);
 }
@@ -413,6 +394,12 @@ done(struct sim *s, const struct sim_event *e)
 		if (ev.plug != PLUG_CUT && !r->n[e->node].key &&
 		    reserve_has_logins(s))
 			ev.plug = PLUG_REFUSED;
+		if (ev.plug != PLUG_CUT && !r->held &&
+		    world_is(s, WORLD_DRIVER)) {
+			ev.plug = PLUG_UNSAFE;
+			ev.data = (const uint8_t *)RESERVE_MISSING;
+			ev.len = strlen(RESERVE_MISSING);
+		}
 		break;
 	}
 	if (!ev.ok) {
@@ -446,6 +433,10 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 
 	if (r == NULL || act->device != r->device)
 		return false;
+	if (act->code >= FENCE_CHECK) {
+		forget_start_job(s, i, act);
+		return true;
+	}
 	if (for_key(act->req) && r->n[i].round == 0) {
 		r->n[i].round = s->now;
 		r->n[i].users = 0;
@@ -493,14 +484,12 @@ reserve_cancel(struct sim *s, unsigned i, uint32_t req)
 
 /* The storage and its operator. */
 
-static void
-lose(struct sim *s)
+void
+reserve_lose_keys(struct sim *s)
 {
 	struct sim_reserve *r = s->reserve;
 	unsigned i;
 
-	if (!chance(s, 40))
-		return;
 	sim_trace(s, "the shared disks have lost all keys");
 	r->held = false;
 	r->lost = s->now;
@@ -508,9 +497,11 @@ lose(struct sim *s)
 		/* The incarnation has registered after that fence. */
 		if (r->n[i].key)
 			r->n[i].fenced = 0;
-		r->n[i].key = false;
+		r->n[i].key = r->n[i].partial = false;
 	}
-	(void)plan(s, RS_REPAIR, between(s, 1, 5) * SEC);
+	if (!r->attended)
+		(void)plan(s, RS_REPAIR, between(s, 1, 5) * SEC);
+	r->attended = true;
 }
 
 /*
@@ -524,7 +515,10 @@ repair(struct sim *s)
 	unsigned i, k, at = 0;
 
 	(void)plan(s, RS_REPAIR, 3 * SEC);
+	if (forget_is_on(s) && chance(s, 70))
+		return;
 	if (!operator_is_advised(s, SIM_NODES_MAX, "has lost its key") &&
+	    !operator_is_advised(s, SIM_NODES_MAX, RESERVE_MISSING) &&
 	    !operator_is_advised(s, SIM_NODES_MAX, "key the disks have lost"))
 		return;
 	for (i = 1; i < s->n; i++)
@@ -593,6 +587,10 @@ reserve_event(struct sim *s, const struct sim_event *e)
 		storage_event(s, e);
 		return;
 	}
+	if (e->what >= FORGET_STEPS) {
+		forget_event(s, e);
+		return;
+	}
 	switch ((enum step)e->what) {
 	case RS_DONE:
 		done(s, e);
@@ -600,7 +598,8 @@ reserve_event(struct sim *s, const struct sim_event *e)
 	case RS_NOTHING:
 		break;
 	case RS_LOSE:
-		lose(s);
+		if (chance(s, 40))
+			reserve_lose_keys(s);
 		break;
 	case RS_REPAIR:
 		repair(s);

@@ -54,6 +54,8 @@ storage_draw(struct sim *s)
 	s->profile.fence_late = 0;
 	s->profile.every *= 4;
 	s->profile.op_every = draw(s, 20 * MS, 80 * MS);
+	if (forget_is_on(s))
+		return;
 	/* No node starts over while the isolated one awaits its fence. */
 	if (reserve_has_logins(s) && s->seed % 3 != 0)
 		return;
@@ -78,8 +80,8 @@ storage_cut(struct sim *s, unsigned node)
 }
 
 /* A clean stop, a crash of the engine or a power cut; of all, or of some. */
-static void
-restart_survivors(struct sim *s, unsigned victim)
+void
+storage_restart_survivors(struct sim *s, unsigned victim)
 {
 	uint64_t how = draw(s, 0, 2);
 	bool all = draw(s, 0, 3) != 0;
@@ -114,7 +116,7 @@ storage_event(struct sim *s, const struct sim_event *e)
 		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 2 * SEC));
 		break;
 	case SS_RESTART:
-		restart_survivors(s, e->node);
+		storage_restart_survivors(s, e->node);
 		plan(s, SS_RESTART, e->node, draw(s, 300 * MS, 3 * SEC));
 		break;
 	case SS_CRASH:

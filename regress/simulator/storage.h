@@ -16,6 +16,12 @@ void	 storage_draw(struct sim *);
 void	 storage_event(struct sim *, const struct sim_event *);
 /* A fence has removed the node's key. */
 void	 storage_cut(struct sim *, unsigned node);
+void	 storage_restart_survivors(struct sim *, unsigned victim);
+
+/* forget.c: does the array forget its keys again and again? */
+bool	 forget_is_on(const struct sim *);
+/* The node's machine has lost power. */
+void	 forget_end_session(struct sim *, unsigned node);
 
 /* reserve.c: new logins, and the nodes that start over. */
 bool	 reserve_has_logins(const struct sim *);

@@ -119,6 +119,8 @@ static const struct {
 	[WORLD_SHUTDOWN] = { "shutdown", false },
 	/* With "storage": an operator registers any node's key at any time. */
 	[WORLD_REGISTER] = { "register", false },
+	/* With "driver" and "storage": the array often forgets (forget.c). */
+	[WORLD_FORGET] = { "forget", false },
 };
 
 const char *

@@ -172,6 +172,7 @@ void	 check_job_failover(struct health *);
 void	 check_fence_access(struct health *);
 void	 fence_device(struct health *);
 void	 check_fence_forgets(struct health *);
+void	 check_fence_keys(struct health *);
 void	 check_fence_old_key(struct health *);
 void	 fence_untested(struct health *);
 void	 check_link_address(struct health *);

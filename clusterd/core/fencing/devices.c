@@ -19,7 +19,7 @@
  *            so again for the same incarnation, which is still heard after a
  *            node without power would have fallen silent.
  * devices.4  A node that was unfenced and has lost its write access reports
- *            that.  It does not restore the access (unfence.5).  A node that
+ *            that.  No test restores the access (unfence.5).  A node that
  *            sees a member's key disappear has all members test the device.
  * devices.5  A node that cannot acknowledge a fence request fails its own tests
  *            of disk devices at once.
@@ -291,6 +291,14 @@ enum fence_plug
 devices_get_access(const struct devices *d, uint16_t target)
 {
 	return find_access(d, target)->plug;
+}
+
+bool
+devices_know_loss(const struct devices *d)
+{
+	const struct result *r = find_access(d, d->self);
+
+	return plug_shows_loss(r->plug, r->text == NULL ? "" : r->text);
 }
 
 void
@@ -628,6 +636,12 @@ bool
 plug_lacks_key(enum fence_plug p)
 {
 	return p == PLUG_CUT || p == PLUG_REFUSED || p == PLUG_PATH;
+}
+
+bool
+plug_shows_loss(enum fence_plug p, const char *text)
+{
+	return p == PLUG_CUT || strstr(text, RESERVE_MISSING) != NULL;
 }
 
 const char *

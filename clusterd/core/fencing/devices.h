@@ -35,6 +35,8 @@ void	 devices_watch_fences(struct devices *,
 	    bool (*is_fencing)(const void *), const void *arg);
 /* The result of this node's last test of that target by driver: reservation. */
 enum fence_plug devices_get_access(const struct devices *, uint16_t target);
+/* Has this node's last test of itself found its key or a reservation gone? */
+bool	 devices_know_loss(const struct devices *);
 /* Tests the device with driver: reservation soon, if there is one. */
 void	 devices_test_reservation(struct devices *, struct bus *);
 /* Repeats those tests soon, unless this node's has the result of a proof. */
@@ -84,6 +86,8 @@ bool	 devices_match(const struct conf *, const struct device_test *,
 	    const char *arg);
 /* Would a new registration of the tester's key cure this result? */
 bool	 plug_lacks_key(enum fence_plug);
+/* Does a node's test of itself show its key or a reservation gone? */
+bool	 plug_shows_loss(enum fence_plug, const char *text);
 const char *plug_name(enum fence_plug);
 
 #endif /* CORE_DEVICES_H */

@@ -84,6 +84,9 @@ void	 fencing_revised(struct fencing *, struct bus *);
 void	 fencing_stop_agents(struct fencing *, struct bus *);
 /* Does a device fence by removing a key? */
 bool	 fencing_uses_keys(const struct fencing *);
+/* Sets or clears the node's mark (node_repair.4); false: there is no room. */
+bool	 fencing_set_mark(struct fencing *, uint16_t node, bool marked);
+bool	 fencing_has_mark(const struct fencing *, uint16_t node);
 /* This incarnation has lost a fence, and runs no device from now on. */
 void	 fencing_concede(struct fencing *, struct bus *);
 void	 fencing_timer(struct fencing *, struct bus *);

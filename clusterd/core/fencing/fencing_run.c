@@ -160,6 +160,9 @@ level_doubted(const struct fencing *f, const struct conf_node *cn,
 		    fencing_distrusts(f, device) ?
 			"device %s is not trusted: it reported off before, but "
 			"that machine was alive" :
+			f->conf->devices[device].driver == DRIVER_RESERVATION ?
+			"device %s is not used: a registration of that node's "
+			"key may still reach the disks" :
 			"device %s is not trusted: it reported off while this "
 			"node ran; is its port the right one?",
 		    f->conf->devices[device].name);

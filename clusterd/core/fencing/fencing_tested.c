@@ -9,9 +9,13 @@
  * Results may be sent repeatedly.  The test that began at the latest position
  * of the order wins.
  *
+ * A mark (node_repair.4) is a wrong plug of the reservation device that no test
+ * can correct.  So earlier releases obey it, and their snapshots carry it.
+ *
  * clusterd-protocol(7), section 8.2.
  */
 
+#include "config/conf_reservation.h"
 #include "fencing_internal.h"
 
 /* The plug's index, or nplugs. */
@@ -45,11 +49,43 @@ new_plug(struct fencing *f)
 		for (i = 0; i < f->nplugs && f->plugs[i].off; i++)
 			;
 		i %= f->nplugs;
+		while (i < f->nplugs - 1 && f->plugs[i].off &&
+		    f->plugs[i].began == UINT64_MAX)
+			i++; /* a mark */
 		f->nplugs--;
 		memmove(&f->plugs[i], &f->plugs[i + 1],
 		    (f->nplugs - i) * sizeof(f->plugs[0]));
 	}
 	return &f->plugs[f->nplugs++];
+}
+
+bool
+fencing_has_mark(const struct fencing *f, uint16_t node)
+{
+	const struct conf_device *d = conf_reservation(f->conf);
+
+	return d != NULL &&
+	    plug_wrong(f, (unsigned)(d - f->conf->devices), node);
+}
+
+bool
+fencing_set_mark(struct fencing *f, uint16_t node, bool marked)
+{
+	const char *device = conf_reservation(f->conf)->name;
+	const unsigned i = find_plug(f, device, node);
+	struct fence_plug_test *p;
+	unsigned wrong = 0;
+
+	for (unsigned k = 0; k < f->nplugs; k++)
+		wrong += f->plugs[k].off;
+	if (i == f->nplugs && (!marked || wrong == FENCING_PLUGS))
+		return !marked;
+	p = i < f->nplugs ? &f->plugs[i] : new_plug(f);
+	*p = (struct fence_plug_test){ .target = node,
+		.off = marked,
+		.began = UINT64_MAX };
+	strlcpy(p->device, device, sizeof(p->device));
+	return true;
 }
 
 /* A failed test with "off" means that the node was a member (devices.3). */

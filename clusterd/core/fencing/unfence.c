@@ -26,13 +26,15 @@
  *            while that agent runs is cut off too: its mount fails early, and
  *            the others recover its synced data from its journal.  A node that
  *            finds a member without a key has all members test the device.
- * unfence.5  An incarnation never registers a lost key again, whatever it reads
- *            from the disk.  It might see that all keys are gone, and then be
+ *            With FEATURE_0_6, the driver also waits for a reservation there:
+ *            a failed repair may have left a key on only some paths.
+ * unfence.5  An incarnation never registers a lost key on its own, whatever it
+ *            reads from the disk.  It might see that all keys are gone, and be
  *            paused; the others register again, fence it (removing nothing) and
  *            replay its journal; it resumes, registers and writes.  If it were
- *            the first, it would also cut off the others (unfence.4).  So
- *            devices.4 only warns, and names the commands: register on each
- *            node, then reserve.  An idle node starts over (node_proof.2).
+ *            the first, it would also cut off the others (unfence.4).  So all
+ *            nodes register together (node_repair.c), or an operator does that
+ *            (devices.4).  An idle node starts over (node_proof.2).
  * unfence.6  A lost node that could go on alone may have removed our key, and
  *            changed what our mounts have cached.  So when that node is fenced,
  *            confirmed or back, we check our key before any volume resumes
@@ -52,6 +54,7 @@
 #include <stdio.h>
 
 #include "config/conf_reservation.h"
+#include "core/common/version.h"
 #include "core/view/member.h"
 #include "devices.h"
 #include "fencing_msg.h"
@@ -414,6 +417,9 @@ unfence_key_checked(struct unfence *u, uint32_t req, bool ok,
 		take_own_key(u, ok, plug, text, bus);
 		return true;
 	}
+	if (ok && plug == PLUG_UNSAFE && plug_shows_loss(plug, text) &&
+	    (u->view.features & FEATURE_0_6) != 0)
+		ok = false; /* unfence.4 */
 	if (ok && plug != PLUG_CUT) {
 		u->member++;
 		run_next(u, bus);

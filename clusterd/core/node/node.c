@@ -264,6 +264,7 @@ timer(struct node *n)
 	unfence_timer(n->unfence, &n->bus);
 	node_proof_timer(n);
 	node_key_timer(n);
+	node_repair_timer(n);
 	conf_commit_timer(n->conf_commit, &n->bus);
 	plock_timer(n->plock, &n->bus);
 	dlm_timer(n->dlm, &n->bus);
@@ -462,6 +463,7 @@ next_deadline(const struct node *n)
 	d = MIN(d, unfence_deadline(n->unfence));
 	d = MIN(d, node_proof_deadline(n));
 	d = MIN(d, node_key_deadline(n));
+	d = MIN(d, node_repair_deadline(n));
 	d = MIN(d, conf_commit_deadline(n->conf_commit));
 	d = MIN(d, removal_deadline(n->removal));
 	d = MIN(d, plock_deadline(n->plock));

@@ -51,7 +51,8 @@ fence_pending(const void *arg, uint16_t node)
 	struct fencing_info fi;
 
 	if (node != 0)
-		return fencing_is_pending(n->fencing, node);
+		return fencing_is_pending(n->fencing, node) ||
+		    node_repair_is_busy(n);
 	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
 		if (fi.state != FS_DONE && fi.evidence != EVID_FABRIC &&
 		    view_find(member_view(n->member), fi.node) == NULL)
@@ -154,6 +155,7 @@ node_fence_new(struct node *n, uint64_t watchdog_us)
 	fencing_watch_services(n->fencing, find_stuck_service);
 	fencing_arm(n->fencing, watchdog_us);
 	fencing_recall(n->fencing, member_get_stored(n->member));
+	node_repair_recall(n);
 	devices_watchdogs(n->devices, get_armed_timeout, n->fencing);
 	devices_watch_fences(n->devices, is_fencing, n->fencing);
 	devices_write_access(n->devices, has_access, n->unfence);
@@ -224,6 +226,7 @@ node_fence_note(struct node *n, const struct note *note)
 	member_armed(n->member, fencing_least_armed(n->fencing));
 	devices_note(n->devices, note, &n->bus);
 	history_note(n->history, note, &n->bus);
+	node_repair_note(n, note);
 	unfence_note(n->unfence, note, &n->bus);
 	if (note->type == NOTE_ORDERED)
 		node_proof_take_claim(n, note);
@@ -259,6 +262,8 @@ node_fence_event(struct node *n, const struct event *ev)
 		node_proof_observe(n);
 	}
 	node_key_observe(n, ev);
+	if (ev->type == EV_FENCE_TESTED)
+		node_repair_observe(n, ev, text);
 }
 
 /* Returns false for an entry whose machine is known to be harmless. */

@@ -90,6 +90,37 @@ struct key_watch {
 	bool		 own;		/* it asks for our key */
 };
 
+/* node_repair.c.  The values travel in FM_REPAIR. */
+enum repair_step {
+	REPAIR_IDLE = 0,	/* as a message, it begins a round */
+	REPAIR_PREPARE,
+	REPAIR_STORE,
+	REPAIR_REGISTER,
+	REPAIR_RESERVE,
+	REPAIR_OUTCOME		/* only a message */
+};
+
+/* The sets have a bit for each index of the view. */
+struct key_repair {
+	struct view	 view;		/* the last primary one */
+	bool		 synced, ended;
+	enum repair_step step;
+	bool		 due;		/* our part of the step has not begun */
+	uint64_t	 reported;	/* the members that have done theirs */
+	bool		 failed;	/* one of them has */
+	uint64_t	 told;		/* those that have reported an outcome, */
+	uint64_t	 unknown;	/* and do not know it */
+	bool		 unsettled;	/* our registration may be in flight */
+	bool		 settled_once;	/* by this incarnation */
+	unsigned	 tries;		/* of FENCE_SETTLE, without a result */
+	bool		 recalled;	/* the state file has had a mark */
+	uint32_t	 req, last;
+	enum fence_action job;		/* that runs, or 0 */
+	enum fence_plug	 found;		/* by the last check */
+	uint64_t	 check_at, settle_at;	/* us */
+	char		 why[256];	/* the last failure in the log */
+};
+
 struct node {
 	struct conf		*conf;		/* ours: it may change */
 	struct node_timers	 timers;
@@ -124,6 +155,7 @@ struct node {
 	struct unfence		*unfence;
 	struct access_proof	 proof;
 	struct key_watch	 key;
+	struct key_repair	 repair;
 	struct victim_links	*victim_links;	/* node_fence.c */
 	struct lspace		*lspace;
 	struct svc		*svc[SVC_MAX];	/* services; others are NULL */
@@ -209,6 +241,19 @@ void	 node_key_observe(struct node *, const struct event *);
 void	 node_key_restart(struct node *);
 void	 node_key_timer(struct node *);
 uint64_t node_key_deadline(const struct node *);
+/* node_repair.c: after fencing has had the note. */
+void	 node_repair_note(struct node *, const struct note *);
+/* EV_FENCE_TESTED, whichever module has asked. */
+void	 node_repair_observe(struct node *, const struct event *, const char *text);
+void	 node_repair_timer(struct node *);
+uint64_t node_repair_deadline(const struct node *);
+/* May a member be in the middle of its registration (node_repair.7)? */
+bool	 node_repair_is_busy(const struct node *);
+/* A member that does not know the outcome of its registration, or 0. */
+uint16_t node_repair_find_unknown(const struct node *);
+/* These read and write the state file's bit (node_repair.6). */
+void	 node_repair_recall(struct node *);
+void	 node_repair_store(const struct node *, struct member_stored *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
 /* node_alerts.c: EV_ALERTS */

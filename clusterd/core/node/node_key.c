@@ -103,6 +103,8 @@ take_sighting(struct node *n)
 {
 	if (n->key.lost || !unfence_done(n->unfence))
 		return;
+	if (n->repair.job == FENCE_REGISTER) /* node_repair.8 */
+		return;
 	n->key.seen_at = n->key.at = n->now;
 	n->key.excused = false;
 	if (unfence_doubts_key(n->unfence))
@@ -164,7 +166,8 @@ poll_next(struct node *n)
 				continue;
 			if (k->seen_at != 0)
 				k->disks = conf_volumes_of(c, node) &
-				    conf_volumes_of(c, n->self);
+				    conf_volumes_of(c, n->self) &
+				    ~unfence_list_unkeyed(n->unfence);
 			query_key(n, node);
 			return;
 		}

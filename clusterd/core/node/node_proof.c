@@ -10,7 +10,7 @@
  * node_proof.1  A mount joins its lockspace only when a proof of its disk has
  *     just passed.  On an idle node a proof covers all disks.  Otherwise, and
  *     after a failure, each volume gets its own, so a bad disk blocks no other.
- * node_proof.2  Only a new incarnation registers the key again (unfence.5).
+ * node_proof.2  Only a new incarnation registers on a reserved disk again.
  *     The node leaves cleanly for that, if no mount, service or job can end, if
  *     no fence can have removed the key, and if the registration can succeed.
  * node_proof.3  A node starts over at most START_OVERS times in a row.  The
@@ -53,7 +53,7 @@ is_settled(const struct node *n)
 	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++)
 		if (fi.state != FS_DONE || fi.cut)
 			return false;
-	return unfence_is_idle(n->unfence);
+	return unfence_is_idle(n->unfence) && !node_repair_is_busy(n);
 }
 
 /*

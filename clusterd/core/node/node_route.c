@@ -35,6 +35,7 @@ node_store(struct node *n)
 
 	node_fence_stored(n, &s);
 	s.words = lease_words(n->lease, n->bus.now);
+	node_repair_store(n, &s);
 	wbuf_init(&w, 8192);
 	member_stored_encode(&s, &w);
 	ASSERT(!w.err);

@@ -24,6 +24,7 @@
 #include "advice.h"
 #include "config/conf_key.h"
 #include "core/common/names.h"
+#include "core/common/version.h"
 #include "core/node/node_internal.h"
 #include "show_row.h"
 
@@ -331,10 +332,26 @@ advice_decide_step(const struct node *nd, struct next_step s, char *text,
 		(void)strlcpy(text, "why fence", size); /* advice.4 */
 	} else if (s.kind == STEP_REGISTER) {
 		describe_registration(nd, &s, text, size);
+	} else if (s.kind == STEP_RESERVE) {
+		(void)snprintf(text, size,
+		    "when all members have keys, on %s: clusterd-reserve reserve "
+		    "%s %u %s; then: fence test %s",
+		    show_name(nd, s.node), nd->conf->cluster, s.node, s.disk,
+		    s.device->name);
 	} else if (standing == STANDING_VOTER_MISSING) { /* advice.5 */
 		(void)snprintf(text, size, "first bring %s back; then: health",
 		    list_voters(nd, false, names) > 0 ? names :
 							"the quorum device");
+	} else if (s.kind == STEP_REBOOT) {
+		const char *name = show_name(nd, s.node);
+
+		if ((member_view(nd->member)->features & FEATURE_0_6) == 0)
+			(void)strlcpy(text, "cluster upgrade", size);
+		else
+			(void)snprintf(text, size,
+			    "if this lasts for a minute with all disks back: node "
+			    "standby %s; reboot its machine; then: node resume %s",
+			    name, name);
 	}
 }
 

@@ -26,10 +26,12 @@ struct next_step {
 		STEP_QUORUM,	/* override or unblock */
 		STEP_REGISTER,	/* the node's key */
 		STEP_RESTART,	/* of any node; the caller has the text */
-		STEP_WAY_OUT	/* of a loser whose winner is off */
+		STEP_WAY_OUT,	/* of a loser whose winner is off */
+		STEP_RESERVE,	/* no member is known to lack its key */
+		STEP_REBOOT	/* the node, to end its registration */
 	}		 kind;
 	uint16_t	 node;
-	/* For STEP_REGISTER. */
+	/* For STEP_REGISTER and STEP_RESERVE. */
 	const struct conf_device *device;
 	const char	*disk;
 	bool		 reserves;	/* the reservation may be gone too */

@@ -126,6 +126,7 @@ struct device_sum {
 	uint64_t proof;		 /* us: the last success; 0: none */
 	char failed[LONG];
 	struct device_test keyless;    /* by 0: no member lacks its key */
+	struct device_test loss;       /* by 0: no key or reservation is gone */
 	const char *forgets, *old_key; /* the texts of these warnings */
 };
 
@@ -185,6 +186,9 @@ sum_results(const struct node *nd, unsigned who, struct device_sum *sums)
 		if (plug_lacks_key(t.plug) &&
 		    (sum->keyless.by == 0 || t.by == nd->self))
 			sum->keyless = t;
+		if (t.target == t.by && sum->loss.plug != PLUG_CUT &&
+		    plug_shows_loss(t.plug, t.text))
+			sum->loss = t;
 		if (t.plug == PLUG_FORGETS)
 			sum->forgets = t.text;
 		if (t.plug == PLUG_OLD_KEY)
@@ -223,16 +227,52 @@ find_disk(const struct conf *c, const char *text)
 	return "DISK";
 }
 
+static uint16_t
+find_unknown(const struct node *nd, const struct conf_device *d)
+{
+	return d->driver == DRIVER_RESERVATION ? node_repair_find_unknown(nd) :
+						 0;
+}
+
 static void
 describe_repair(const struct node *nd, const struct conf_device *d,
-    const struct device_test *t, char *text, size_t size)
+    const struct device_sum *sum, char *text, size_t size)
 {
+	const struct device_test *t = &sum->keyless;
+
 	text[0] = '\0';
 	if (t->by != 0)
 		advice_decide_step(nd,
 		    (struct next_step){ STEP_REGISTER, t->by, d,
 			find_disk(nd->conf, t->text), t->plug == PLUG_CUT },
 		    text, size);
+	else if (sum->loss.by != 0)
+		advice_decide_step(nd,
+		    (struct next_step){ STEP_RESERVE, sum->loss.by, d,
+			find_disk(nd->conf, sum->loss.text), true },
+		    text, size);
+	else if (find_unknown(nd, d) != 0)
+		advice_decide_step(nd,
+		    (struct next_step){ .kind = STEP_REBOOT,
+			.node = find_unknown(nd, d) },
+		    text, size);
+}
+
+static void
+describe_loss(const struct node *nd, const struct conf_device *d,
+    const struct device_test *t, char *text, size_t size)
+{
+	text[0] = '\0';
+	if (t->plug == PLUG_CUT)
+		(void)snprintf(text, size, "the disks have lost the key of %s",
+		    show_name(nd, t->by));
+	else if (t->by != 0)
+		(void)strlcpy(text, "a disk has lost its reservation", size);
+	else if (find_unknown(nd, d) != 0)
+		(void)snprintf(text, size,
+		    "a registration of %s got no answer, and could undo a fence "
+		    "of that node",
+		    show_name(nd, find_unknown(nd, d)));
 }
 
 const char *
@@ -250,12 +290,13 @@ device_row(struct show *s, const struct conf_device *d,
     const struct device_sum *sum)
 {
 	const char *device, *why = show_find_access_error(s->nd, &device);
-	char targets[LIST], repair[LONG];
+	char targets[LIST], repair[LONG], loss[LONG];
 	unsigned k;
 
 	if (why != NULL && strcmp(device, d->name) != 0)
 		why = NULL;
-	describe_repair(s->nd, d, &sum->keyless, repair, sizeof(repair));
+	describe_repair(s->nd, d, sum, repair, sizeof(repair));
+	describe_loss(s->nd, d, &sum->loss, loss, sizeof(loss));
 	targets[0] = '\0';
 	for (k = 0; k < d->ntargets; k++) {
 		strlcat(targets, k == 0 ? "" : " ", sizeof(targets));
@@ -274,6 +315,7 @@ device_row(struct show *s, const struct conf_device *d,
 		{ "old_key", STR(sum->old_key) },
 		{ "access_error", STR(why) },
 		{ "repair", STR(repair) },
+		{ "key_error", STR(loss) },
 	    });
 }
 

@@ -219,20 +219,52 @@ unfence(struct site *s, unsigned i, const struct action *a)
 static void
 check_key(struct site *s, unsigned i, const struct action *a)
 {
-	static const char text[] = "volume b: path sdx";
+	const char *text =
+	    s->unreserved ? RESERVE_MISSING : "volume b: path sdx";
 	struct machine *m = &s->m[i];
 	const bool finds = m->finding != PLUG_UNKNOWN &&
 	    (conf_volumes_of(m->node->conf, m->id) & ~a->unkeyed & ~m->sound) !=
 		0;
-	struct delivery *p =
-	    post(s, i, MS, EV_FENCE_TESTED, text, finds ? strlen(text) : 0);
+	struct delivery *p = post(s, i, MS, EV_FENCE_TESTED, text,
+	    finds || s->unreserved ? strlen(text) : 0);
 
 	p->ev.req = a->req;
 	p->ev.ok = !s->key_checks_fail;
 	p->ev.plug = finds ? m->finding : PLUG_ON;
+	if (s->unreserved)
+		p->ev.plug = PLUG_UNSAFE;
 	if (s->m[address(m, a->node)].keyless &&
 	    (~a->unkeyed & ~s->m[address(m, a->node)].kept) != 0)
 		p->ev.plug = PLUG_CUT;
+}
+
+void
+site_finish_job(struct site *s, unsigned i)
+{
+	struct machine *m = &s->m[i];
+	struct delivery *p = post(s, i, MS, EV_FENCE_TESTED, NULL, 0);
+
+	p->ev.req = m->job_req;
+	p->ev.ok = m->job != m->failing_job && !s->key_checks_fail;
+	p->ev.plug = m->job == FENCE_CHECK && m->keyless ? PLUG_CUT : PLUG_ON;
+	if ((m->job == FENCE_CHECK && s->unreserved) ||
+	    (m->job == FENCE_SETTLE && m->unanswered))
+		p->ev.plug = PLUG_UNSAFE;
+	if (p->ev.ok && m->job == FENCE_REGISTER && s->unreserved)
+		m->keyless = false;
+	if (p->ev.ok && m->job == FENCE_RESERVE)
+		s->unreserved = false;
+}
+
+static void
+start_job(struct site *s, unsigned i, const struct action *a)
+{
+	struct machine *m = &s->m[i];
+
+	m->job = a->code;
+	m->job_req = a->req;
+	if (m->job != m->hanging_job)
+		site_finish_job(s, i);
 }
 
 static void
@@ -332,7 +364,9 @@ act(void *arg, unsigned i, unsigned source, struct action *a)
 			site_finish_fence(s, i);
 		return true;
 	case ACT_FENCE_TEST:
-		if (uses_keys(m, a))
+		if (a->code >= FENCE_CHECK)
+			start_job(s, i, a);
+		else if (uses_keys(m, a))
 			check_key(s, i, a);
 		return false;
 	case ACT_FENCE_CANCEL:

@@ -48,6 +48,10 @@ struct machine {
 	enum fence_plug	 finding;	/* of its tests, unless PLUG_UNKNOWN */
 	uint32_t	 sound;		/* volumes without that finding */
 	bool		 incurable;	/* a registration keeps the finding */
+	int		 job;		/* the last from FENCE_CHECK on */
+	uint32_t	 job_req;
+	int		 failing_job, hanging_job;
+	bool		 unanswered;	/* for FENCE_SETTLE */
 	uint8_t		 start_overs;	/* the last code of ACT_STOPPED */
 	unsigned	 registrations;	/* ACT_UNFENCE */
 	uint32_t	 unkeyed;	/* of the last one */
@@ -70,6 +74,7 @@ struct site {
 	bool		 unfences;	/* lockspaces need this to start */
 	bool		 unfences_fail;
 	bool		 key_checks_fail;
+	bool		 unreserved;	/* for tests and jobs of the driver */
 	uint64_t	 slow_read;	/* delay of PAST_REMOVED, us */
 	/* Called after each step of a machine. */
 	void		(*oracle)(struct site *, unsigned machine);
@@ -96,6 +101,8 @@ void	 site_reload(struct site *, unsigned mask);
 void	 site_event(struct site *, unsigned machine, struct event *);
 /* With fences_hang: the machine's last fence acts and answers now. */
 void	 site_finish_fence(struct site *, unsigned machine);
+/* The same for its hanging_job. */
+void	 site_finish_job(struct site *, unsigned machine);
 void	 site_run(struct site *, uint64_t us);
 /* Waits up to us for a synced primary view of exactly these machines. */
 bool	 site_settle(struct site *, unsigned mask, uint64_t us);
