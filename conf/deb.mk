@@ -1,6 +1,7 @@
 # Builds the Debian packages, $(O)/deb/*.deb.  The Debian tools leave files
 # beside the sources, so they work on a copy, but reuse the build.
-# debian/changelog is generated, with the version of conf/version.mk.
+# The copy's debian/changelog gets the version of conf/version.mk.
+# The packages of debug symbols go to $(O)/deb/debug.
 DEB := $(O)/deb
 DEB_TREE := $(DEB)/clusterd-$(VERSION)
 
@@ -19,11 +20,14 @@ $(DEB)/made: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB) $(INSTALL_HDR) README
 	rm -rf $(DEB) && mkdir -p $(DEB_TREE)
 	tar -c --exclude-vcs --exclude='./build*' . | tar -x -C $(DEB_TREE)
 	{ printf 'clusterd ($(BUILD_VERSION)) unstable; urgency=medium\n\n'; \
-	    printf '  * What is new is in CHANGES.md.\n\n -- %s  %s\n' \
+	    printf '  * CHANGES.md has the release notes.\n\n -- %s  %s\n' \
 	    "$$(sed -n 's/^Maintainer: //p' debian/control)" "$$(date -R -r CHANGES.md)"; \
 	    } >$(DEB_TREE)/debian/changelog
 	cd $(DEB_TREE) && env -u MAKEFLAGS -u MFLAGS O=$(abspath $(O)) BUILD_VERSION=$(BUILD_VERSION) \
 	    DEB_BUILD_PROFILES="$(strip $(DEB_PROFILES)) $$DEB_BUILD_PROFILES" \
-	    DEB_BUILD_OPTIONS="noautodbgsym $$DEB_BUILD_OPTIONS" dpkg-buildpackage -b -us -uc
+	    dpkg-buildpackage -b -us -uc
+	mkdir $(DEB)/debug
+	find $(DEB) -maxdepth 1 -name '*-dbgsym_*' -exec mv -t $(DEB)/debug {} +
+	sed -i '/-dbgsym_/d' $(DEB)/*.changes
 	rm -rf $(DEB_TREE)
 	touch $@

@@ -8,6 +8,10 @@ BUILD_VERSION := $(VERSION)+$(shell cat .version 2>/dev/null || { test -e .git &
 	    2>/dev/null | LC_ALL=C sort | xargs -d '\n' cksum | sha256sum | cut -c1-7)
 endif
 
+.PHONY: print-version
+print-version:
+	@echo '$(BUILD_VERSION)'
+
 # Only the product is linked again for another version.  The programs of regress/ have
 # the usual object of this source, which names only the release.
 SRCS	+= clusterd/base/build_version.c
