@@ -20,7 +20,8 @@
  * Describes the first such setting at or beneath the device, or returns false
  * with an empty cause.  sysfs is NULL for /sys.  Only root sees multipath maps.
  */
-bool	 disk_queue_find_limit(const char *sysfs, dev_t, char cause[QUEUE_CAUSE]);
+bool	 disk_queue_find_limit(const char *sysfs, dev_t,
+	    char cause[QUEUE_CAUSE]);
 /* The remedy for a cause, which may come from another process or release. */
 void	 disk_queue_advise(const char *cause, char remedy[QUEUE_REMEDY]);
 

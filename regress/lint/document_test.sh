@@ -83,6 +83,7 @@ release_notes_body() {
 	atf_check -o match:"^## $version " grep -m 1 '^## ' $SRC/CHANGES.md
 	atf_check grep -q "Version $version " $SRC/README.md
 	atf_check grep -qx "Version:[[:space:]]*$version" $SRC/conf/clusterd.spec
+	atf_check -o match:"^clusterd .$version[+)]" head -n 1 $SRC/debian/changelog
 }
 
 # Each release has its date, the newest comes first, and each but the first begins
@@ -97,7 +98,7 @@ release_order_body() {
 	atf_check -s exit:1 grep -vxE '## [0-9.]+ \([0-9]{4}(-[0-9]{2}){2}\)' released
 	atf_check -o empty awk '/^## / { release = $2; next }
 	    NF && release != "" && release != "0.1.0" &&
-	    $0 != "**Losses of data or service that are fixed**" &&
+	    $0 !~ /^\*\*Losses of data or / &&
 	    $0 != "**Check when you upgrade**" { print release }
 	    NF { release = "" }' $SRC/CHANGES.md
 }

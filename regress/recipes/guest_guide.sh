@@ -25,10 +25,9 @@ type_in install
 example
 example
 take definition
-cut -d ' ' -f 2- "$D/definition" | tr -s ' ' | grep -vxFf "$SRC/README.md" &&
-    fail "README has other commands"
 type_in definition
 take entry
+grep -vxFf "$SRC/README.md" "$D/entry" && fail "README has another entry"
 must alpha "cat $D/entry >>/etc/cluster/cluster.yaml"
 example
 is_writing gamma web 1

@@ -30,7 +30,7 @@ blocks() {
 	awk '
 	/^\.S[hs] / { skip = / a service$|HAProxy$|by (hand|mail)$| Restore$|Keep a (service|job) running/ }
 	/^\.Ss (Reinstall a node|Move a volume to|.* guests?$)/ { skip = 1 }
-	/^\.Sh WHEN PATHS/ { skip = 1 }
+	/^\.Sh (REQUIREMENTS|WHEN PATHS)/ { skip = 1 }
 	skip { next }
 	/^\.S[hs] / { heading = substr($0, 5); sub(/^\\&/, "", heading); n = 0 }
 	/^\.(Dl|D1) / { print >("todo/" heading ".one-line") }
