@@ -370,7 +370,7 @@ choose_removal(struct path *p)
 		return REMOVAL_PLAIN;
 	if (!p->declared_lio)
 		return REMOVAL_ABORTS;
-	/* LIO has the abort.  A disk without it stays unable to fence. */
+	/* LIO offers PREEMPT AND ABORT, so a disk that lacks it is no LIO. */
 	if (read_commands(p) == PR_FAILED)
 		return REMOVAL_UNKNOWN;
 	return p->cannot_abort ? REMOVAL_ABORTS : REMOVAL_PLAIN;

@@ -175,8 +175,8 @@ status_edited(const struct node *nd, struct advice *a)
 		    "is not in force: see  reload --check  there, "
 		    "then type: reload --confirm 60s",
 		[PENDING_STOP] =
-		    "needs a stop: copy it to all nodes, and start "
-		    "them again after you type: cluster stop",
+		    "needs a stop: copy it to all nodes, and type: "
+		    "cluster stop; then start all nodes again",
 		[PENDING_ERRORS] = "has errors, so clusterd would not start "
 				   "again: type there: clusterd -n",
 	};

@@ -5,5 +5,5 @@ nodes:
 membership: {provider: corosync}
 fencing:
   devices:
-    dog: {driver: watchdog, targets: {alpha: {}, beta: {}}}
+    dog: {driver: watchdog, timeout: 10s, targets: {alpha: {}, beta: {}}}
   levels: {alpha: [[dog]], beta: [[dog]]}

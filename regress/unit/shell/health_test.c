@@ -245,6 +245,11 @@ static const struct {
 	    { { A_LOCKSPACES,
 		"lockspace=clustershell:lock|request_fenced=beta" } },
 	    "cannot acknowledge a fence request", "watchdog", 0 },
+	{ "JOB_NO_FAILOVER", BETA,
+	    { { A_LOCKSPACES,
+		  "lockspace=clustershell:lock|storage_fenced=beta" },
+		{ A_QUORUM, "quorate=1|two_node=1" } },
+	    "jobs on beta will not move", "replace two_node", 0 },
 	{ "FENCE_ACCESS", BETA,
 	    { { A_DEVICES, DEVICE "|proof_us=1|access_error=no pexpect" } },
 	    "device power has not confirmed this node's access: no pexpect",
@@ -368,6 +373,11 @@ static const struct {
 		"fs=data|mount=/srv/data|since_us=7|"
 		"kind=unqueued|cause=why" } },
 	    "/dev/sdb does not wait", "no_path_retry queue", 7 },
+	{ "FS_NO_QUEUE", BETA,
+	    { { A_FAULTS,
+		"fs=data|mount=/srv/data|since_us=7|kind=unqueued|"
+		"cause=iSCSI session3 of disk 2:0:0:1 gives up" } },
+	    "/dev/sdb does not wait", "session3/recovery_tmo", 7 },
 	{ "FS_ONE_PATH", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
