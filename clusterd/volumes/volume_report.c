@@ -250,7 +250,10 @@ volumes_report(struct volumes *vs)
 		if (v->replaced != 0 && v->state != VOL_FAILED &&
 		    clock_boot_us() - v->replaced < VOLUME_HOUR_US)
 			add_row(&r, "remounted", v->fs, v->dir,
-			    "its mount.gfs has ended unexpectedly", "");
+			    v->withdrew ?
+				"it has withdrawn, as it does when clusterd ends it; see: events" :
+				"its mount.gfs has ended unexpectedly",
+			    "");
 		if (vs->units &&
 		    unit_list_refused(v->dir, units, sizeof(units)))
 			add_row(&r, "units", v->fs, v->dir, units, "");

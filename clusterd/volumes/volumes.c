@@ -254,6 +254,7 @@ choose_state_after_exit(const struct volumes *vs, struct volume *v)
 		    sizeof(v->remounts) - sizeof(now));
 		v->remounts[REMOUNTS_PER_HOUR - 1] = now;
 		v->replaced = now;
+		v->withdrew = v->end == HOLD_END_FAULT;
 		volume_set_state(v, VOL_WANTED);
 		v->job.next = now + (VOLUME_POLL_US << 2 * recent);
 	}

@@ -88,6 +88,7 @@ struct volume {
 	uint64_t	 lost;		/* us; 0: the unit knows of the end */
 	uint64_t	 remounts[REMOUNTS_PER_HOUR];	/* us, oldest first */
 	uint64_t	 replaced;	/* us: a failed mount last was */
+	bool		 withdrew;	/* that mount, with HOLD_END_FAULT */
 	int		 hold;		/* the worker's hold file, or -1 */
 	dev_t		 dev;		/* from that file, for the flush */
 	struct job	 flush;		/* its next is the deadline, or 0 */

@@ -16,7 +16,7 @@
  *	without those that are away.  That no key changes a view is INV_NAP.
  */
 
-#include "sim.h"
+#include "storage.h"
 
 #define SETTLE_IN (300 * MS)
 
@@ -32,9 +32,10 @@ keys_init(struct sim *s)
 		keyring_plain(&s->nodes[i].file, key);
 	sim_generator(s, 4, 8, 16, &s->krng);
 	/* With two_node each side has its own key for as long as a fence lasts, and
-	   one through the disk may last for seconds. */
+	   one through the disk may last for seconds, or fail for lost keys. */
 	s->rotate = rng_below(&s->krng, 100) < 40 && !s->off[ST_ROTATE] &&
-	    s->measure == ME_NONE && !(s->race && world_is(s, WORLD_DISKFENCE));
+	    s->measure == ME_NONE &&
+	    !(s->race && (world_is(s, WORLD_DISKFENCE) || forget_is_on(s)));
 	if (s->rotate)
 		heap_add(&s->heap, 1 * SEC, SE_ROTATE);
 }

@@ -44,6 +44,19 @@ mount_faults_parse_log(struct mount_fault_list *l, const char *line,
 	strlcpy(t->cause, line + sizeof(prefix) - 1, sizeof(t->cause));
 }
 
+void
+mount_faults_note_close(struct mount_fault_list *l, const char *why,
+    uint64_t now)
+{
+	struct mount_fault *t = &l->withdrawn;
+
+	if (!l->served || t->kind[0] != '\0')
+		return;
+	*t = (struct mount_fault){ .kind = "withdrawn", .since = now };
+	strlcpy(t->cause, "clusterd has ended the mount: ", sizeof(t->cause));
+	strlcat(t->cause, why, sizeof(t->cause));
+}
+
 bool
 mount_faults_at(const struct mount_fault_list *l, size_t *i, uint64_t now,
     struct mount_fault *t)

@@ -50,6 +50,9 @@ bool	 mount_faults_read(struct mount_fault_list *, struct rbuf *,
 /* M_MOUNT_SAYS: mounts of all versions report a withdrawal in this way. */
 void	 mount_faults_parse_log(struct mount_fault_list *, const char *line,
 	    uint64_t now);
+/* The daemon ends the mount, which then cannot report that cause. */
+void	 mount_faults_note_close(struct mount_fault_list *, const char *why,
+	    uint64_t now);
 /* The mount's *i-th fault; if there is none, subtracts their number from *i. */
 bool	 mount_faults_at(const struct mount_fault_list *, size_t *i,
 	    uint64_t now, struct mount_fault *);

@@ -119,6 +119,24 @@ faults_keys_body() {
 	nodes reserve_faults " " "lost_keys fenced_advice removed_node tools"
 }
 
+atf_test_case faults_restarts
+faults_restarts_head() {
+	atf_set descr "the array restarts 20 times without its keys, under writers"
+	atf_set timeout 900
+}
+faults_restarts_body() {
+	nodes reserve_faults " " restarts
+}
+
+atf_test_case faults_map_restarts
+faults_map_restarts_head() {
+	atf_set require.progs "multipathd mpathpersist dmsetup"
+	atf_set timeout 900
+}
+faults_map_restarts_body() {
+	nodes reserve_faults " " map_restarts
+}
+
 atf_test_case faults_tgt
 faults_tgt_head() {
 	atf_set descr "tgt cannot fence, hides its write cache, and forgets a session"
@@ -236,6 +254,8 @@ atf_init_test_cases() {
 	atf_add_test_case faults_logins
 	atf_add_test_case faults_arrays
 	atf_add_test_case faults_keys
+	atf_add_test_case faults_restarts
+	atf_add_test_case faults_map_restarts
 	atf_add_test_case faults_tgt
 	atf_add_test_case faults_outage
 	atf_add_test_case load_holders

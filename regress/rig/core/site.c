@@ -229,7 +229,7 @@ check_key(struct site *s, unsigned i, const struct action *a)
 	    finds || s->unreserved ? strlen(text) : 0);
 
 	p->ev.req = a->req;
-	p->ev.ok = !s->key_checks_fail;
+	p->ev.ok = !s->key_checks_fail && m->failing_job != FENCE_TEST;
 	p->ev.plug = finds ? m->finding : PLUG_ON;
 	if (s->unreserved)
 		p->ev.plug = PLUG_UNSAFE;

@@ -9,6 +9,7 @@
  *   key.N     the path's key
  *   type      exists while the disk is reserved
  *   silent.N  commands wait while it exists
+ *   late.N    a registration times out, and leaves its key in that file
  *   enforce   a program that makes the array refuse the paths without a key
  */
 
@@ -144,6 +145,14 @@ mock_ioctl(int fd, unsigned long request, sg_io_hdr_t *h)
 	(void)snprintf(name, sizeof(name), "silent.%u", minor(st.st_rdev));
 	while (access(name, F_OK) == 0)
 		(void)usleep(100000);
+	(void)snprintf(name, sizeof(name), "late.%u", minor(st.st_rdev));
+	if (h->cmdp[0] == RESERVE_OUT && h->cmdp[1] == REGISTER &&
+	    ((uint64_t *)h->dxferp)[1] != 0 && access(name, F_OK) == 0) {
+		write_number(name, ((uint64_t *)h->dxferp)[1]);
+		h->info = 1;
+		h->host_status = 3; /* DID_TIME_OUT */
+		return 0;
+	}
 	lock = open(".", O_RDONLY | O_CLOEXEC);
 	(void)flock(lock, LOCK_EX);
 	(void)snprintf(name, sizeof(name), "key.%u", minor(st.st_rdev));

@@ -85,6 +85,10 @@ ATF_TC_BODY(disks, tc)
 	ATF_CHECK(asks(1, 1, r, "action=prove\n"));
 	ATF_CHECK(asks(1, 1, r, "/state\nnodes=1,2,3,4\ndisk="));
 	ATF_CHECK(asks(1, 2, r, "/state\ndisk="));
+	r.unkeyed = 0;
+	r.task = FENCE_RESERVE;
+	ATF_CHECK(asks(1, 1, r,
+	    "user=3\ndisk=two LABEL=demo:two\nuser=1\nuser=2\nend="));
 	conf_free(c);
 }
 

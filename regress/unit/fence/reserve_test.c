@@ -8,7 +8,10 @@
  * logical volumes.
  */
 
+#include <sys/stat.h>
+
 #include <atf-c.h>
+#include <stdio.h>
 #include <time.h>
 
 #include "regress/rig/fence/array_model.h"
@@ -553,6 +556,88 @@ SCSI_ONLY(inactive_persistence)
 	ATF_CHECK_EQ(PROOF_FORGETS, prove(A, A));
 }
 
+static bool
+register_again(int host)
+{
+	return repair_register(array_open(host), 2, KEY(host));
+}
+
+static bool
+reserve_again(int host)
+{
+	struct disk *d = array_open(host);
+
+	for (d->nusers = 0; d->nusers < ARRAY_HOSTS; d->nusers++)
+		d->users[d->nusers] = KEY(d->nusers);
+	return repair_reserve(d, 2, KEY(host));
+}
+
+/* repair.1 and repair.2.  Only the first disk forgets, and does so twice. */
+BOTH_PROTOCOLS(repair)
+{
+	start_all(nvme, 0, 1);
+	ATF_REQUIRE(fence(A, C));
+	ATF_CHECK_EQ(PROOF_NO_KEY, repair_check(array_open(C), 2, KEY(C)));
+	*first = (struct lun){ .type = 0 };
+	ATF_CHECK_EQ(PROOF_UNSAFE, repair_check(array_open(A), 2, KEY(A)));
+	ATF_CHECK(register_again(B));
+	*first = (struct lun){ .type = 0 };
+	ATF_CHECK(register_again(A) && register_again(C) && !reserve_again(A));
+	ATF_CHECK(
+	    array_accepts_write(B, 0, 0) && !array_accepts_write(C, 0, 1));
+	ATF_CHECK(register_again(B) && reserve_again(A) && reserve_again(B));
+	ATF_CHECK_EQ(PROOF_PASSED, repair_check(array_open(B), 2, KEY(B)));
+}
+
+static void
+forget_first(void)
+{
+	*first = (struct lun){ .type = 0 };
+}
+
+/* repair.3: a path is late, or the disk forgets again before any command. */
+SCSI_ONLY(repair_paths)
+{
+	start_all(false, 0, 2);
+	forget_first();
+	array.hosts[A].sessions[1].down = true;
+	ATF_CHECK(!register_again(A) && array_count_key(0, KEY(A)) == 0);
+	for (unsigned at = 0; at < 100; at++) {
+		start_all(false, 0, 2);
+		forget_first();
+		array.fault = FAULT_INTERRUPT;
+		array.interrupt = forget_first;
+		array.fault_at = at;
+		ATF_CHECK(
+		    !register_again(A) || array_count_key(0, KEY(A)) != 1);
+	}
+}
+
+/* outcome.1 to outcome.3.  Only the loss of one reply leaves a doubt. */
+SCSI_ONLY(outcome)
+{
+	unsigned doubts = 0;
+	char dir[16];
+
+	for (unsigned at = 0; at < 40; at++) {
+		start_all(false, 0, 1);
+		forget_first();
+		(void)snprintf(dir, sizeof(dir), "%u", at);
+		ATF_REQUIRE(
+		    mkdir(dir, 0700) == 0 && outcome_track(dir, KEY(A)));
+		array.fault = FAULT_LOST_REPLY;
+		array.fault_at = at;
+		(void)register_again(A);
+		array.fault = FAULT_NONE;
+		ATF_CHECK(register_again(A));
+		doubts += outcome_judge() == PROOF_UNSAFE;
+	}
+	ATF_CHECK_EQ(1, doubts);
+	for (unsigned run = 0; run < 2; run++)
+		ATF_REQUIRE(outcome_track(".", KEY(A)));
+	ATF_CHECK_EQ(PROOF_UNKNOWN, outcome_judge());
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, two_disks);
@@ -586,5 +671,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, protected_cache);
 	ATF_TP_ADD_TC(tp, behind_qemu);
 	ATF_TP_ADD_TC(tp, inactive_persistence);
+	ATF_TP_ADD_TC(tp, repair);
+	ATF_TP_ADD_TC(tp, repair_paths);
+	ATF_TP_ADD_TC(tp, outcome);
 	return atf_no_error();
 }

@@ -1,0 +1,146 @@
+#! /usr/bin/env atf-sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# Proves with real daemons, mounts and clusterd-reserve, on the mock array, that
+# forgotten keys return, and that no late registration undoes a fence.
+
+SRC=@SRC@
+O=@O@
+. "$SRC/regress/rig/net/labs.sh"
+
+# The number of the node's path, as reservations.c has it.
+path_of() { readlink "$D/array/$1" | sed 's/.*loop//'; }
+
+# install_build NODE BUILD: the daemon runs the clusterd-reserve beside itself.
+install_build() {
+	mkdir -p "$D/$1/mock/sbin"
+	ln -s "$2/bin" "$2/lib" "$D/$1/mock"
+	ln -s "$2"/sbin/* "$D/$1/mock/sbin"
+	rm "$D/$1/mock/sbin/clusterd" "$D/$1/mock/sbin/clusterd-reserve"
+	cp "$2/sbin/clusterd" "$D/$1/mock/sbin"
+	printf '#!/bin/sh\nKEYS=%s LD_PRELOAD=%s exec %s "$@"\n' "$K" "$O/regress/rig/net/reservations.so" \
+	    "$2/sbin/clusterd-reserve" >"$D/$1/mock/sbin/clusterd-reserve"
+	chmod 755 "$D/$1/mock/sbin/clusterd-reserve"
+	echo "$D/$1/mock" >"$D/$1/build"
+}
+
+# start_cluster LAB COUNT [QUORUM]
+start_cluster() {
+	up "$1" -n "$2" --detect wan --links 1 --array --size 64 --no-start --own-mkfs --fencing manual
+	K=$D/keys targets='' levels=''
+	mkdir "$K"
+	echo '#!/bin/sh' >"$K/enforce"
+	chmod 755 "$K/enforce"
+	for name in $(lab nodes); do
+		targets="$targets$name: {}, " levels="$levels$name: [[disk]], "
+		echo "[ -e $K/type ] && [ ! -e $K/key.$(path_of "$name") ] && heal= || heal=heal
+		    $O/regress/rig/net/array $D/array $name \$heal refuse >/dev/null 2>&1" >>"$K/enforce"
+		install_build "$name" "$O"
+		lab harmless "$name" || atf_fail "$name could reboot this machine"
+	done
+	cat >"$D/cluster.yaml" <<-END
+	cluster: demo
+	nodes:
+	$(awk '{ print "  " $1 ": {id: " NR ", links: [10.99.0." NR "]}" }' "$D/nodes")
+	membership: {failure_timeout: 5s}
+	quorum: {${3:-}}
+	fencing:
+	  devices: {disk: {driver: reservation, targets: {${targets%, }}}}
+	  levels: {${levels%, }}
+	filesystems: {data: {device: $(cat "$D/loop"), mount: /srv/data, auto: true}}
+	END
+	for name in $(lab nodes); do
+		lab boot "$name" || atf_fail "$name does not start"
+	done
+	for name in $(lab nodes); do
+		await_mount "$name"
+	done
+	worker alpha
+}
+
+await_mount() { eventually 120 cs "$1" 'wait fs data 10' || atf_fail "$1 does not mount"; }
+forget_keys() { flock "$K" sh -c "rm -f $K/type $K/key.* && $K/enforce" || atf_fail "the keys stay"; }
+await_reservation() { eventually 120 test -e "$K/type" || atf_fail "the disk stays unreserved"; }
+has_finding() { cs "$1" health | tr -s ' \n' ' ' >health && grep -qE -- "$2" health; }
+await_finding() { eventually 120 has_finding "$@" || atf_fail "$1 lacks $2: $(cat health)"; }
+is_armed() { has_finding alpha . && ! grep -q 'FENCE_KEYS' health; }
+
+# type_step NODE COMMAND: the command is part of the node's step.
+type_step() {
+	await_finding "$1" "error FENCE_KEYS.*$2 $(cat "$D/loop");"
+	on "$1" "$D/$1/mock/sbin/$2 $(cat "$D/loop")" || atf_fail "$2 fails"
+	cs "$1" 'fence test disk' || :
+}
+
+# fence_node NODE: the load of alpha has had no error.
+fence_node() {
+	lab kill "$1" || atf_fail "$1 stays on"
+	says alpha "$1 is (fenced|cut off from the disks) after .*fabric"
+	more alpha 5
+	atf_check test ! -s worker.alpha
+}
+
+atf_test_case pair cleanup
+pair_body() {
+	start_cluster forgotten-pair 2 'two_node: true'
+	forget_keys
+	await_reservation
+	says alpha 'all nodes have restored their keys'
+	fence_node beta
+}
+pair_cleanup() { cleanup; }
+
+atf_test_case absent cleanup
+absent_body() {
+	start_cluster forgotten-absent 3
+	lab stop gamma || atf_fail "gamma does not stop"
+	forget_keys
+	type_step alpha 'clusterd-reserve register demo 1'
+	type_step beta 'clusterd-reserve register demo 2'
+	type_step beta 'clusterd-reserve reserve demo 2'
+	eventually 60 is_armed || atf_fail "the error stays: $(cat health)"
+	more alpha 5
+}
+absent_cleanup() { cleanup; }
+
+atf_test_case late cleanup
+late_body() {
+	start_cluster forgotten-late 3
+	late=$K/late.$(path_of gamma)
+	: >"$late"
+	forget_keys
+	eventually 120 test -s "$late" || atf_fail "gamma does not register"
+	rm "$late"
+	await_reservation
+	await_finding alpha 'error FENCE_KEYS.*standby gamma; reboot'
+	lab loss gamma 100 || atf_fail "gamma keeps its network"
+	says alpha 'gamma: attempt 2 failed.*may still reach the disks'
+	atf_check -s exit:1 grep 'gamma is \(fenced\|cut off\)' "$D/alpha/log"
+	lab kill gamma && lab loss gamma 0 && lab start gamma || atf_fail "gamma does not reboot"
+	await_mount gamma
+	eventually 60 is_armed || atf_fail "the error stays: $(cat health)"
+	fence_node gamma
+}
+late_cleanup() { cleanup; }
+
+# The peer dies before the repair.  The cause outlasts the restart of the engine.
+atf_test_case cause cleanup
+cause_body() {
+	start_cluster forgotten-cause 2 'two_node: true'
+	idle alpha
+	lab kill beta || atf_fail "beta stays on"
+	forget_keys
+	await_finding alpha 'FS_REMOUNTED.*clusterd has ended the mount: this node has lost its key'
+	lab start beta || atf_fail "beta does not start"
+	await_mount alpha
+	await_finding alpha 'FS_REMOUNTED.*when clusterd ends it'
+}
+cause_cleanup() { cleanup; }
+
+atf_init_test_cases() {
+	atf_add_test_case pair
+	atf_add_test_case absent
+	atf_add_test_case late
+	atf_add_test_case cause
+}

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Tests the rules of node_repair.c with complete nodes: when forgotten keys
+ * return, and that no reservation fences a node whose registration may follow.
+ */
+
+#include "core/common/version.h"
+#include "core/show/show_row.h"
+#include "regress/rig/core/site.h"
+
+#define VICTIM 2
+#define OTHERS (BIT(0) | BIT(1))
+#define ALL    (OTHERS | BIT(VICTIM))
+#define PERIOD (30 * SECOND)
+
+#define CASE(name)                                                             \
+	ATF_TC_WITHOUT_HEAD(name);                                             \
+	ATF_TC_BODY(name, tc)
+
+static void
+restart(struct site *s, unsigned machines, unsigned members)
+{
+	site_off(s, machines);
+	site_boot(s, machines);
+	SITE_REQUIRE(s, site_settle(s, members, PERIOD));
+	site_run(s, SECOND);
+}
+
+/* Each machine has a mount. */
+static struct site *
+start_site(unsigned machines)
+{
+	struct site *s = site_new(1);
+	struct conf *c = site_conf(s, machines);
+	unsigned i;
+
+	c->devices[0] = (struct conf_device){ .name = "disk",
+		.driver = DRIVER_RESERVATION,
+		.at_once = 1,
+		.timeout_us = 2 * SECOND };
+	c->ndevices = c->nfs = 1;
+	c->fs[0] = (struct conf_fs){ .name = "a", .device = "/dev/a" };
+	for (i = 0; i < c->nnodes; i++) {
+		c->devices->targets[c->devices->ntargets++].node =
+		    c->nodes[i].id;
+		c->nodes[i].levels[0].devices[0] = 0;
+	}
+	c->quorum.two_node = c->nnodes == 2;
+	c->fence_on_join_delay_us = SECOND;
+	conf_hash(c);
+	s->unfences = true;
+	restart(s, machines, machines);
+	EACH(i, machines)
+	site_join(s, i, "a", true);
+	site_run(s, SECOND);
+	return s;
+}
+
+static void
+forget_keys(struct site *s)
+{
+	unsigned i;
+
+	s->unreserved = true;
+	EACH(i, ALL)
+	s->m[i].keyless = true;
+	site_run(s, PERIOD);
+}
+
+static bool
+shows(const struct site *s, const char *text)
+{
+	struct node *n = s->m[0].node;
+	struct show show = { .nd = n, .bus = &n->bus, .arg = "" };
+	struct actions out;
+	struct action *act;
+	bool found = false;
+
+	actions_init(&out);
+	n->bus.out = &out;
+	wbuf_init(&show.row, 16384);
+	show_fence_devices(&show);
+	wbuf_free(&show.row);
+	for (; (act = actions_take(&out)) != NULL; free(act))
+		found |=
+		    memmem(act->data, act->len, text, strlen(text)) != NULL;
+	return found;
+}
+
+/* Isolates the victim.  Is the device used against it? */
+static bool
+fences_victim(struct site *s)
+{
+	site_plug(s, BIT(VICTIM), false);
+	site_run(s, PERIOD);
+	for (unsigned i = 0; i < VICTIM; i++)
+		if (s->m[i].fence != NULL &&
+		    s->m[i].fence->node == s->m[VICTIM].id)
+			return true;
+	return false;
+}
+
+static void
+check_unharmed(const struct site *s)
+{
+	for (const struct machine *m = s->m; m <= s->m + VICTIM; m++)
+		ATF_CHECK(m->deaths + m->fences + m->start_overs == 0 &&
+		    !m->node->key.lost);
+}
+
+CASE(keys_return)
+{
+	struct site *s = start_site(ALL);
+
+	for (unsigned i = 0; i < 2; i++) {
+		forget_keys(s);
+		ATF_CHECK(!s->unreserved && !s->m[VICTIM].keyless);
+		ATF_CHECK(!shows(s, "lost"));
+	}
+	check_unharmed(s);
+	site_plug(s, BIT(VICTIM), false);
+	restart(s, OTHERS, OTHERS);
+	ATF_CHECK(fences_victim(s));
+	site_free(s);
+}
+
+/* The steps lead to the end. */
+CASE(absent_node)
+{
+	struct site *s = start_site(ALL);
+
+	site_event(s, VICTIM, &(struct event){ .type = EV_STOP });
+	SITE_REQUIRE(s, site_settle(s, OTHERS, PERIOD));
+	forget_keys(s);
+	ATF_CHECK(s->m[0].keyless && shows(s, "have lost the key of m0"));
+	ATF_CHECK(shows(s, "clusterd-reserve register site 1 /dev/a"));
+	s->m[0].keyless = false;
+	site_send_command(s, 0, "fence-test", "");
+	site_run(s, PERIOD);
+	ATF_CHECK(shows(s, "clusterd-reserve register site 2 /dev/a"));
+	s->m[1].keyless = false;
+	site_send_command(s, 0, "fence-test", "");
+	site_run(s, PERIOD);
+	ATF_CHECK(shows(s, "clusterd-reserve reserve site"));
+	s->unreserved = false;
+	site_run(s, PERIOD);
+	ATF_CHECK(!shows(s, "lost"));
+	site_free(s);
+}
+
+CASE(older_member)
+{
+	struct site *s = start_site(ALL);
+
+	s->m[1].lacks = FEATURE_0_6;
+	restart(s, BIT(1), ALL);
+	forget_keys(s);
+	ATF_CHECK(s->m[0].keyless && shows(s, "have lost the key"));
+	site_free(s);
+}
+
+/* An operator's request outlasts the return of its victim. */
+CASE(pending_fence)
+{
+	struct site *s = start_site(ALL);
+
+	s->fences_hang = true;
+	site_send_command(s, 0, "fence", "m2");
+	site_run(s, PERIOD);
+	SITE_REQUIRE(s, site_settle(s, ALL, PERIOD));
+	forget_keys(s);
+	ATF_CHECK(s->m[0].keyless && s->m[VICTIM].keyless);
+	site_free(s);
+}
+
+/* The peer is back, and may have fenced this node meanwhile. */
+CASE(exposed_node)
+{
+	struct site *s = start_site(OTHERS);
+
+	s->key_checks_fail = true;
+	site_off(s, BIT(1));
+	restart(s, BIT(1), OTHERS);
+	/* Only the peer's queries are answered from now on. */
+	s->key_checks_fail = false;
+	s->m[0].failing_job = FENCE_TEST;
+	site_run(s, PERIOD);
+	SITE_REQUIRE(s, unfence_doubts_key(s->m[0].node->unfence));
+	forget_keys(s);
+	ATF_CHECK(s->m[0].keyless);
+	site_free(s);
+}
+
+CASE(failed_step)
+{
+	for (int job = FENCE_PREPARE; job <= FENCE_REGISTER; job++) {
+		struct site *s = start_site(ALL);
+
+		s->m[VICTIM].failing_job = job;
+		forget_keys(s);
+		ATF_CHECK(s->unreserved && shows(s, "have lost the key"));
+		ATF_CHECK_EQ(job == FENCE_PREPARE, s->m[0].keyless);
+		s->m[VICTIM].failing_job = 0;
+		site_run(s, PERIOD);
+		ATF_CHECK(!s->unreserved && !shows(s, "lost"));
+		check_unharmed(s);
+		site_free(s);
+	}
+}
+
+/* The survivors restart: none, one as an earlier release, or both, twice. */
+CASE(delayed_registration)
+{
+	for (unsigned way = 0; way < 3; way++) {
+		struct site *s = start_site(ALL);
+
+		s->m[VICTIM].hanging_job = FENCE_REGISTER;
+		forget_keys(s);
+		ATF_CHECK(s->unreserved && !s->m[0].keyless);
+		s->unreserved = false; /* by hand */
+		ATF_CHECK(!fences_victim(s));
+		s->m[1].lacks = way == 1 ? FEATURE_0_6 : 0;
+		for (unsigned i = 0; i < way; i++)
+			restart(s, way == 1 ? BIT(1) : OTHERS, OTHERS);
+		ATF_CHECK(!fences_victim(s));
+		site_free(s);
+	}
+}
+
+/* The others lose power before they store anything else. */
+CASE(stored_first)
+{
+	struct site *s = start_site(ALL);
+	unsigned i;
+
+	EACH(i, ALL)
+	s->m[i].hanging_job = FENCE_REGISTER;
+	forget_keys(s);
+	site_plug(s, BIT(VICTIM), false);
+	restart(s, OTHERS, OTHERS);
+	ATF_CHECK(!fences_victim(s));
+	site_free(s);
+}
+
+/* Neither a later success nor a new daemon clears the mark; a reboot does. */
+CASE(unanswered)
+{
+	for (unsigned way = 0; way < 3; way++) {
+		struct site *s = start_site(ALL);
+
+		s->m[VICTIM].unanswered = true;
+		forget_keys(s);
+		ATF_CHECK(!s->unreserved && shows(s, "standby m2; reboot"));
+		s->m[VICTIM].unanswered = way != 2;
+		if (way == 1) {
+			site_off(s, ALL);
+			site_wipe(s, ALL);
+		}
+		restart(s, way == 1 ? ALL : BIT(VICTIM), ALL);
+		site_join(s, VICTIM, "a", true);
+		site_run(s, SECOND);
+		ATF_CHECK_EQ(way == 2, fences_victim(s));
+		site_free(s);
+	}
+}
+
+/* The registration still runs, or has failed after the first path. */
+CASE(starting_node)
+{
+	for (unsigned fails = 0; fails < 2; fails++) {
+		struct site *s = start_site(ALL);
+		unsigned before;
+
+		if (fails)
+			s->m[1].failing_job = FENCE_REGISTER;
+		else {
+			restart(s, ALL, ALL); /* without mounts */
+			s->m[1].hanging_job = FENCE_REGISTER;
+		}
+		forget_keys(s);
+		s->m[1].keyless = false;
+		before = s->m[VICTIM].registrations;
+		restart(s, BIT(VICTIM), ALL);
+		site_run(s, PERIOD);
+		ATF_CHECK_EQ(before, s->m[VICTIM].registrations);
+		s->m[1].failing_job = s->m[1].hanging_job = 0;
+		site_finish_job(s, 1);
+		site_run(s, 2 * PERIOD);
+		ATF_CHECK(!s->unreserved);
+		ATF_CHECK_EQ(before + 1, s->m[VICTIM].registrations);
+		site_free(s);
+	}
+}
+
+CASE(switch_reboots)
+{
+	struct site *s = start_site(ALL);
+
+	s->m[VICTIM].hanging_job = FENCE_REGISTER;
+	forget_keys(s);
+	site_plug(s, ALL, false);
+	site_run(s, PERIOD);
+	s->m[VICTIM].hanging_job = 0;
+	site_finish_job(s, VICTIM);
+	site_plug(s, ALL, true);
+	site_run(s, PERIOD);
+	ATF_CHECK(!s->unreserved);
+	check_unharmed(s);
+	site_free(s);
+}
+
+ATF_TP_ADD_TCS(tp)
+{
+	ATF_TP_ADD_TC(tp, keys_return);
+	ATF_TP_ADD_TC(tp, absent_node);
+	ATF_TP_ADD_TC(tp, older_member);
+	ATF_TP_ADD_TC(tp, pending_fence);
+	ATF_TP_ADD_TC(tp, exposed_node);
+	ATF_TP_ADD_TC(tp, failed_step);
+	ATF_TP_ADD_TC(tp, delayed_registration);
+	ATF_TP_ADD_TC(tp, stored_first);
+	ATF_TP_ADD_TC(tp, unanswered);
+	ATF_TP_ADD_TC(tp, starting_node);
+	ATF_TP_ADD_TC(tp, switch_reboots);
+	return atf_no_error();
+}
