@@ -264,6 +264,18 @@ finish_settle(struct node *n, enum fence_plug plug)
 		report_outcome(n, plug == PLUG_ON);
 }
 
+/* An exposed node runs no check, but health needs the tests for its step. */
+static void
+notice_loss(struct node *n, enum fence_plug plug)
+{
+	if (n->repair.found <= PLUG_ON)
+		n->repair.check_at = n->now;
+	if (plug != PLUG_CUT && unfence_doubts_key(n->unfence) &&
+	    (!devices_know_loss(n->devices) ||
+		devices_get_access(n->devices, n->self) == PLUG_CUT))
+		devices_test_reservation(n->devices, &n->bus);
+}
+
 void
 node_repair_observe(struct node *n, const struct event *ev, const char *text)
 {
@@ -273,9 +285,8 @@ node_repair_observe(struct node *n, const struct event *ev, const char *text)
 	const enum fence_action job = r->job;
 
 	if (job == 0 || ev->req != r->req) {
-		if ((ev->req & OWN_KEY_REQ) != 0 && r->found <= PLUG_ON &&
-		    plug_shows_loss(plug, text))
-			r->check_at = n->now;
+		if ((ev->req & OWN_KEY_REQ) != 0 && plug_shows_loss(plug, text))
+			notice_loss(n, plug);
 		return;
 	}
 	r->job = 0;

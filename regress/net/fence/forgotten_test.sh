@@ -124,6 +124,20 @@ late_body() {
 }
 late_cleanup() { cleanup; }
 
+# The peer dies in the middle of a repair, so the survivor is exposed.
+atf_test_case interrupted cleanup
+interrupted_body() {
+	start_cluster forgotten-interrupted 2 'two_node: true'
+	: >"$K/late.$(path_of beta)"
+	forget_keys
+	await_finding alpha 'lost the key of beta'
+	lab kill beta && rm "$K"/late.* && lab start beta || atf_fail "beta does not reboot"
+	type_step alpha 'clusterd-reserve reserve demo 1'
+	await_mount beta
+	more alpha 5
+}
+interrupted_cleanup() { cleanup; }
+
 # The peer dies before the repair.  The cause outlasts the restart of the engine.
 atf_test_case cause cleanup
 cause_body() {
@@ -142,5 +156,6 @@ atf_init_test_cases() {
 	atf_add_test_case pair
 	atf_add_test_case absent
 	atf_add_test_case late
+	atf_add_test_case interrupted
 	atf_add_test_case cause
 }

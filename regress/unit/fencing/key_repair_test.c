@@ -266,6 +266,27 @@ CASE(unanswered)
 	}
 }
 
+/* The report about one registration arrives just before the next one. */
+CASE(old_outcome)
+{
+	struct site *s = start_site(ALL);
+	struct machine *victim = &s->m[VICTIM];
+
+	victim->unanswered = true;
+	forget_keys(s);
+	s->m[0].hanging_job = FENCE_PREPARE;
+	forget_keys(s);
+	victim->hanging_job = FENCE_SETTLE;
+	site_run(s, PERIOD);
+	victim->unanswered = false;
+	victim->hanging_job = FENCE_REGISTER;
+	site_finish_job(s, 0);
+	site_finish_job(s, VICTIM);
+	site_run(s, SECOND);
+	ATF_CHECK(victim->job == FENCE_REGISTER && !fences_victim(s));
+	site_free(s);
+}
+
 /* The registration still runs, or has failed after the first path. */
 CASE(starting_node)
 {
@@ -322,6 +343,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, delayed_registration);
 	ATF_TP_ADD_TC(tp, stored_first);
 	ATF_TP_ADD_TC(tp, unanswered);
+	ATF_TP_ADD_TC(tp, old_outcome);
 	ATF_TP_ADD_TC(tp, starting_node);
 	ATF_TP_ADD_TC(tp, switch_reboots);
 	return atf_no_error();
