@@ -106,6 +106,7 @@ reservation_body() {
 	seeds 1 20 -W driver,storage,register -r -T 20
 	seeds 1 5 -W driver,storage,register -n 3 -T 20
 	seeds 1 10 -W driver,storage,reserve -n 3 -T 20
+	seeds 1 5 -W driver,storage,forget -r -T 20
 	seeds 1 10 -W driver,reserve -p split -n 3 -T 20
 	seeds 1 10 -W driver,storage,watchdog,orphans -n 3 -T 30
 	atf_check -o ignore $SIM -W driver,storage,watchdog,orphans -n 3 -T 20 -s 148
