@@ -29,8 +29,9 @@
  * mmap_lease_lower.6  If the file cannot be opened, or the size stays for
  *     GIVE_UP_US, mmap_lease.12 applies for that long.  The kernel also
  *     discards replies during a cached write past its size, which may wait,
- *     unseen, for the page of a fill.  So if such a write is possible, the
- *     waiting fills go on after STUCK_US without any write.
+ *     unseen, for the page of a fill.  So may a truncation that has outlasted
+ *     the bounds of rule 8.  If either is possible, the waiting fills go on
+ *     after STUCK_US without any write.
  * mmap_lease_lower.7  close(2) waits for our descriptor, which would make an
  *     unmount fail.
  * mmap_lease_lower.8  A truncation waits for all locked pages while the kernel
@@ -234,13 +235,23 @@ make_attempt(struct mmap_lease *p)
 	return lowered && blocked;
 }
 
+static bool
+may_block_resize(const struct mmap_lease *p)
+{
+	struct task_watch w = { p->ip->sized.task, .step = STEP_SET_SIZE };
+	enum task_state state = lease_poll_task(p, &w);
+
+	return state == TASK_BUSY ||
+	    (state == TASK_UNSEEN && p->ip->sized.said_until != 0);
+}
+
 /* mmap_lease_lower.6, after a failed attempt. */
 static bool
 may_block_writer(const struct mmap_lease *p, uint64_t pause)
 {
-	return p->cachers > 0 && p->writes + p->writing == 0 &&
-	    pause >= STUCK_US &&
-	    env_now(p->env) >= p->lower.changed_at + STUCK_US;
+	return p->writes + p->writing == 0 && pause >= STUCK_US &&
+	    env_now(p->env) >= p->lower.changed_at + STUCK_US &&
+	    (p->cachers > 0 || may_block_resize(p));
 }
 
 /* The time that an attempt waits for the glock or a write does not count. */
@@ -454,7 +465,11 @@ lower_end_resize(struct mmap_lease *p)
 	unlend_if_unused(p);
 }
 
-/* A task that stays blocked without a fill waits for something else. */
+/*
+ * A task that stays blocked without a fill waits for something else, or for a
+ * page that a preempted task has locked.  The drop waits for such a page too,
+ * so the recall looks again afterwards.
+ */
 void
 lower_await_resize(struct mmap_lease *p)
 {
@@ -469,4 +484,5 @@ lower_await_resize(struct mmap_lease *p)
 		env_sleep(p->env, POLL_US);
 		idle = TAILQ_EMPTY(&p->fills) ? idle + 1 : 0;
 	}
+	p->lower.unfinished |= idle == IDLE_POLLS && p->filled;
 }

@@ -49,7 +49,10 @@ enum program {
 	UNAPPLIED = 1024,
 	CACHES = 2048,	   /* a cached write past the size waits for the page */
 	PROBE_ENDS = 4096, /* every other descriptor ends with its prober */
-	CHECKS_RAISE = 8192
+	CHECKS_RAISE = 8192,
+	SENDS_LATE =
+	    16384,	 /* a sender locks the page long before its request */
+	OUTLASTS = 32768 /* a truncation outlasts its loan of the glock */
 };
 
 static struct gfs *fs[2];
@@ -65,6 +68,7 @@ static struct {
 	size_t data; /* bytes of the page */
 	bool valid, locked, truncating, undoes, stop, ignores_raise;
 	bool awaits_drop; /* the next fill is late */
+	bool awaits_page; /* a call that discards sizes: the page is inexact */
 	enum task_state writer;
 	unsigned fibers, descriptors, probes, sends, timeouts, drops;
 } k;
@@ -105,7 +109,7 @@ check_page(const char *event)
 {
 	ATF_REQUIRE_MSG(!k.valid || k.size <= k.data || here->size >= PAGE ||
 		((programs & RESIZES) != 0 && k.size <= here->size) ||
-		(programs & (PROBE_HANGS | CACHES)) != 0,
+		(programs & PROBE_HANGS) != 0 || k.awaits_page,
 	    "after %s, the page has %zu bytes, and the cached size is %llu",
 	    event, k.data, (unsigned long long)k.size);
 }
@@ -272,6 +276,8 @@ send_page(void)
 	if (k.valid || k.size == 0 || (k.awaits_drop && lease->recalling))
 		return;
 	k.locked = true;
+	if ((programs & SENDS_LATE) != 0)
+		env_sleep(vol_env(), STALL_US / 10);
 	lag(WAY_US);
 	ATF_REQUIRE_EQ(0,
 	    mmap_lease_fill(lease, &s, SENDER, page, PAGE, 0, &k.data));
@@ -502,20 +508,87 @@ resize_there(off_t size)
 	env_sleep(vol_env(), HANG_US);
 }
 
-/* The kernel discards all sizes until the write has had the page. */
+/* The kernel discards all sizes until a call has had the page. */
 static void
-block_cached_write(void)
+block_call(void)
 {
 	uint64_t began;
 
-	resize_there(100);
 	resize_there(10);
 	began = env_now(vol_env());
-	k.truncating = true;
+	k.truncating = k.awaits_page = true;
 	send_page();
 	ATF_CHECK(env_now(vol_env()) - began < STALL_US / 4);
 	k.truncating = false;
 	env_sleep(vol_env(), STALL_US);
+	ATF_CHECK_EQ(10, k.size);
+	k.awaits_page = false;
+}
+
+static void
+block_cached_write(void)
+{
+	resize_there(100);
+	block_call();
+}
+
+static void
+begin_truncation(enum task_state state)
+{
+	truncate_unapplied(100);
+	k.size = 100;
+	k.valid = false;
+	k.writer = state;
+}
+
+/* The task passes over the pages twice, and waits for a processor between. */
+static void
+finish_truncation(void *arg)
+{
+	if (k.writer == TASK_BUSY)
+		invalidate_page();
+	k.writer = TASK_RUNNABLE;
+	env_sleep(vol_env(), STALL_US / 4);
+	k.truncating = false;
+	k.writer = TASK_ASLEEP;
+}
+
+static void
+outlast_loan(void)
+{
+	begin_truncation(TASK_BUSY);
+	block_call();
+	begin_truncation(TASK_UNSEEN);
+	block_call();
+	/* This task needs no page, so the fill must wait for the right size. */
+	begin_truncation(TASK_RUNNABLE);
+	resize_there(10);
+	ATF_REQUIRE(env_spawn(vol_env(), finish_truncation, NULL, "task"));
+	send_page();
+}
+
+static void
+shrink_after_truncation(void *arg)
+{
+	const struct stat st = { .st_size = 10 };
+
+	ATF_REQUIRE_EQ(0, gfs_setattr(there, &st, GFS_SET_SIZE));
+	ATF_CHECK_MSG(!k.truncating, "the glock has left during a truncation");
+}
+
+/* The truncation waits for a page whose request the mount has not seen. */
+static void
+send_late(void)
+{
+	resize_there(50);
+	send_page();
+	begin_truncation(TASK_BUSY);
+	ATF_REQUIRE(env_spawn(vol_env(), finish_truncation, NULL, "task"));
+	ATF_REQUIRE(
+	    env_spawn(vol_env(), shrink_after_truncation, NULL, "node"));
+	send_page();
+	env_sleep(vol_env(), HANG_US);
+	send_page();
 	ATF_CHECK_EQ(10, k.size);
 }
 
@@ -564,6 +637,10 @@ use_open_file(void)
 		block_cached_write();
 	else if ((programs & CHECKS_RAISE) != 0)
 		check_raises();
+	else if ((programs & SENDS_LATE) != 0)
+		send_late();
+	else if ((programs & OUTLASTS) != 0)
+		outlast_loan();
 	else
 		race();
 	k.stop = true;
@@ -651,6 +728,8 @@ CASE(hung_prober, READ_ONLY | STATS | PROBE_HANGS)
 CASE(ended_prober, READ_ONLY | STATS | PROBE_ENDS)
 CASE(cached_writer, CACHES)
 CASE(ignored_raise, READ_ONLY | CHECKS_RAISE)
+CASE(late_request, SENDS_LATE)
+CASE(blocked_truncation, OUTLASTS)
 
 ATF_TP_ADD_TCS(tp)
 {
@@ -670,5 +749,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, ended_prober);
 	ATF_TP_ADD_TC(tp, cached_writer);
 	ATF_TP_ADD_TC(tp, ignored_raise);
+	ATF_TP_ADD_TC(tp, late_request);
+	ATF_TP_ADD_TC(tp, blocked_truncation);
 	return atf_no_error();
 }
