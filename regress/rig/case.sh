@@ -33,6 +33,14 @@ if [ "${Parsing_Head:-}${Test_Case_Vars+:}" = false: ]; then
 	}
 fi
 
+# The summary of a run has only the reason, in which ATF does not name the command.
+if [ -n "${Atf_Check:-}" ]; then
+	atf_check() {
+		"$Atf_Check" "$@" ||
+		    atf_fail "atf-check failed: $(printf '%.300s' "$*" | tr -c '[:print:]' ' ')"
+	}
+fi
+
 # The part of a case that this process runs.  It is empty when the program only
 # lists its cases, or is no program of ATF.
 case_part='' case_result=/dev/stdout previous=''

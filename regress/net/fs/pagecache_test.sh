@@ -65,7 +65,7 @@ modes_body() {
 	check kept reads reopen shrink counters
 	remount_alpha none
 	check kept reads reopen
-	atf_check -s exit:1 grep gfs-prober "$D/alpha/log" "$D/beta/log"
+	none_says gfs-prober
 }
 modes_cleanup() { cleanup; }
 

@@ -26,10 +26,6 @@ shrink() {
 	    "$1" /srv/data /proc/self/fd/7 ${2:+"$2"} 7<"/proc/$(cat "$D/beta/pid")/root/srv/data"
 }
 
-has_no_warning() {
-	atf_check -s exit:1 grep gfs-prober "$D/alpha/log" "$D/beta/log"
-}
-
 # beta's server is stopped while it has the root's lock.
 pass_locked_root() {
 	mkfifo go
@@ -52,7 +48,7 @@ decisions_body() {
 		shrink $check "$(on alpha pgrep -nx mount.gfs)" || atf_fail "$check"
 	done
 	pass_locked_root
-	has_no_warning
+	none_says gfs-prober
 	atf_check "$L" sh alpha -- umount /srv/data
 	eventually 30 on alpha '! pgrep -x gfs-prober' || atf_fail "gfs-prober stays"
 }
@@ -62,8 +58,9 @@ atf_test_case race cleanup
 race_head() { needs 300 python3; }
 race_body() {
 	two race
-	shrink race "${SHRINK_CHANGES:-100}" || atf_fail "see the output"
-	has_no_warning
+	shrink race "${SHRINK_CHANGES:-100}" 2>said ||
+	    { cat said; atf_fail "shrink.py: $(grep -m 1 '^[A-Za-z]*Error' said)"; }
+	none_says gfs-prober
 }
 race_cleanup() { cleanup; }
 

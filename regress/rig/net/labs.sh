@@ -137,6 +137,12 @@ says() {
 	done
 }
 
+# none_says TEXT: no node's log has it.  The failure quotes the first such line.
+none_says() {
+	_line=$(grep -HE -m 1 -- "$1" $D/*/log 2>&1)
+	[ $? = 1 ] || atf_fail "$(echo "${_line#"$D/"}" | head -n 1)"
+}
+
 # worker NODE: starts a load there; each life of a node has its own names.
 worker() {
 	life=$(($(cat life.$1 2>/dev/null || echo 0) + 1))
