@@ -7,7 +7,7 @@
 # to seventh release.  It reads the keys clusterd.service/, the held files, the record
 # .services and the wishes service.NAME.  Each step leaves it only one source.
 # Also proves a failover in both directions between the two versions, and that a guest
-# of the seventh release survives the upgrade.
+# of the seventh release survives the upgrade.  A paused guest prevents the next upgrade.
 
 SRC=@SRC@
 O=@O@
@@ -229,9 +229,13 @@ has_guest() {
 	atf_check_equal 1 "$(wc -l <"$D/vm.boots")"
 }
 
+outdate_daemons() {
+	must_all 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
+}
+
 # A failed migration ends the release's own upgrade, which leaves its record.
 leave_record() {
-	must_all 'cd /usr/sbin && cp clusterd new && echo >>new && mv new clusterd'
+	outdate_daemons
 	must beta ': >/run/lose-answer'
 	must alpha '! clustershell --yes cluster upgrade'
 	must beta 'cd /etc/cluster && grep -x unit=app.service upgrading && grep -x guest=vm upgrading'
@@ -249,6 +253,19 @@ install_during_migration() {
 	rm "$D/slow"
 	wait $mover || give_up beta 'service vm move alpha' failed
 	has_guest alpha beta
+}
+
+# libvirt rewrites vm.xml at each change of state, and the runner then looks at once.
+refuse_paused_guest() {
+	outdate_daemons
+	must beta 'virsh -q -c - suspend && echo >>/run/libvirt/qemu/vm.xml'
+	soon alpha 'clustershell health | grep "the guest is paused"'
+	must alpha '! clustershell --yes cluster upgrade >/run/said 2>&1 && cat /run/said &&
+	    grep -q "refused: the guest vm may not migrate: .*is paused.*service vm stop" /run/said &&
+	    ! grep "The plan" /run/said'
+	must_all 'test ! -e /etc/cluster/upgrading'
+	must beta 'virsh -q -c - resume && echo >>/run/libvirt/qemu/vm.xml'
+	has_guest beta alpha
 }
 
 atf_test_case guest_seventh cleanup
@@ -272,6 +289,7 @@ guest_seventh_body() {
 	has_guest beta alpha
 	must beta 'test ! -e /etc/cluster/upgrading'
 	must alpha '! clustershell nodes | grep -F 0.5.0'
+	refuse_paused_guest
 }
 guest_seventh_cleanup() { cleanup; }
 
