@@ -541,13 +541,14 @@ begin_truncation(enum task_state state)
 	k.writer = state;
 }
 
-/* The task passes over the pages twice, and waits for a processor between. */
+/* A blocked task gets the page, and then waits for a processor. */
 static void
 finish_truncation(void *arg)
 {
-	if (k.writer == TASK_BUSY)
+	if (k.writer == TASK_BUSY) {
 		invalidate_page();
-	k.writer = TASK_RUNNABLE;
+		k.writer = TASK_RUNNABLE;
+	}
 	env_sleep(vol_env(), STALL_US / 4);
 	k.truncating = false;
 	k.writer = TASK_ASLEEP;
@@ -561,7 +562,7 @@ outlast_loan(void)
 	begin_truncation(TASK_UNSEEN);
 	block_call();
 	/* This task needs no page, so the fill must wait for the right size. */
-	begin_truncation(TASK_RUNNABLE);
+	begin_truncation(TASK_ASLEEP);
 	resize_there(10);
 	ATF_REQUIRE(env_spawn(vol_env(), finish_truncation, NULL, "task"));
 	send_page();
