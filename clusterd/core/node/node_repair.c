@@ -34,11 +34,10 @@
 #include "core/fencing/fencing_msg.h"
 #include "node_internal.h"
 
-#define CHECK_US	 UINT64_C(20000000)
-#define CHECK_TIMEOUT_US UINT64_C(10000000)
-#define BUSY_US		 UINT64_C(1000000)
-#define BUSY_TRIES	 30
-#define REPAIR_REQ	 (UINT32_C(0x19) << 27) /* between proofs and polls */
+#define CHECK_US   UINT64_C(20000000)
+#define BUSY_US	   UINT64_C(1000000)
+#define BUSY_TRIES 30
+#define REPAIR_REQ (UINT32_C(0x19) << 27) /* between proofs and polls */
 
 /* The view, if it is primary and synced, and has not begun to end. */
 static const struct view *
@@ -171,10 +170,9 @@ start_job(struct node *n, enum fence_action job)
 	act->life = n->inc;
 	act->device = (uint16_t)(d - n->conf->devices);
 	act->timeout_us = d->timeout_us;
-	if (job == FENCE_CHECK) {
+	if (job == FENCE_CHECK)
 		act->unkeyed = unfence_list_unkeyed(n->unfence);
-		act->timeout_us = MIN(d->timeout_us, CHECK_TIMEOUT_US);
-	} else if (job == FENCE_SETTLE)
+	else if (job == FENCE_SETTLE)
 		act->unkeyed = UINT32_MAX; /* it opens no disk */
 }
 

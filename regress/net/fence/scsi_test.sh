@@ -122,10 +122,11 @@ faults_keys_body() {
 atf_test_case faults_restarts
 faults_restarts_head() {
 	atf_set descr "the array restarts 20 times without its keys, under writers"
-	atf_set timeout 900
+	atf_set timeout 2400
 }
 faults_restarts_body() {
-	nodes reserve_faults " " restarts
+	guest env UML_TIMEOUT=2300 UML_PATHS=" " "$SRC/regress/interop/scsi" \
+	    "sh $SRC/regress/interop/reserve_faults $SRC $O restarts"
 }
 
 atf_test_case faults_map_restarts

@@ -131,6 +131,7 @@ CASE(absent_node)
 {
 	struct site *s = start_site(ALL);
 
+	restart(s, BIT(VICTIM), ALL); /* without a mount, it needs no fence */
 	site_event(s, VICTIM, &(struct event){ .type = EV_STOP });
 	SITE_REQUIRE(s, site_settle(s, OTHERS, PERIOD));
 	forget_keys(s);

@@ -539,6 +539,7 @@ ATF_TC_BODY(lost_key_is_reported, tc)
 
 		mount(s, 0, "a");
 		site_run(s, PATIENCE);
+		s->m[0].failing_job = FENCE_CHECK; /* the others must notice */
 		s->m[0].keyless = true;
 		if (restarts)
 			site_boot(s, BIT(1));
@@ -590,9 +591,7 @@ ATF_TC_BODY(one_at_a_time, tc)
 	s->oracle = require_quorum;
 	for (unsigned i = 1; i < 3; i++) {
 		s->m[i].finding = PLUG_REFUSED;
-		s->m[i].node->proof.was_idle = true;
-		devices_compare_access(s->m[i].node->devices, PLUG_REFUSED,
-		    &s->m[i].node->bus);
+		site_join(s, i, "a", true); /* both prove their access now */
 	}
 	site_run(s, 3 * PATIENCE);
 	ATF_CHECK(s->m[1].start_overs == 1 && s->m[2].start_overs == 1);
