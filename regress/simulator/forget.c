@@ -61,6 +61,17 @@ forget_is_on(const struct sim *s)
 	    (reserve_has_logins(s) && s->seed % 4 == 3);
 }
 
+bool
+forget_is_repaired(const struct sim *s)
+{
+	if (s->reserve == NULL || !forget_is_on(s))
+		return true;
+	for (unsigned i = 0; i < s->n; i++)
+		if (node_on(s, i) && !s->reserve->n[i].key)
+			return false;
+	return s->reserve->held;
+}
+
 void
 forget_draw(struct sim *s)
 {

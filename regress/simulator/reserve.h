@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* The array with reservations: for reserve.c and forget.c only. */
+/* The array with reservations; see reserve.c and forget.c. */
 
 #ifndef SIM_RESERVE_H
 #define SIM_RESERVE_H
@@ -56,6 +56,8 @@ bool	 reserve_sees_mount(const struct sim *, unsigned node, unsigned member);
 void	 forget_draw(struct sim *);
 /* ACT_FENCE_TEST, with FENCE_CHECK or a later code. */
 void	 forget_start_job(struct sim *, unsigned node, const struct action *);
+/* The last loss of keys is a fault until it is repaired. */
+bool	 forget_is_repaired(const struct sim *);
 void	 forget_event(struct sim *, const struct sim_event *);
 /* The oracles for a fence of the node, and for a reservation by it. */
 void	 forget_check_fence(struct sim *, unsigned node);

@@ -593,6 +593,8 @@ ATF_TC_BODY(one_at_a_time, tc)
 		s->m[i].finding = PLUG_REFUSED;
 		site_join(s, i, "a", true); /* both prove their access now */
 	}
+	site_run(s, 5 * SECOND);
+	ATF_CHECK_EQ(1, s->m[1].start_overs + s->m[2].start_overs);
 	site_run(s, 3 * PATIENCE);
 	ATF_CHECK(s->m[1].start_overs == 1 && s->m[2].start_overs == 1);
 	site_free(s);
