@@ -596,6 +596,13 @@ check_fence_access(struct health *h)
 }
 
 void
+check_fence_keys(struct health *h)
+{
+	report_devices(h, "key_error", "a fence by device",
+	    " may fail, because");
+}
+
+void
 fence_device(struct health *h)
 {
 	report_devices(h, "failed", "fence device", " cannot be used by");

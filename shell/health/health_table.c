@@ -111,6 +111,16 @@ static const struct condition table[] = {
 	      "within 30 seconds.",
 		"For a key, see \"A node without its key\" in "
 		"clusterd-fencing(7)." } },
+	{ "FENCE_KEYS", SEV_ERROR, SCOPE_CLUSTER, check_fence_keys,
+	    "A shared disk has lost its reservation or a member's key, or a "
+	    "member's registration got no answer. After the loss of a node, "
+	    "recovery may need another fence level, or an operator.",
+	    { "The array has restarted without its keys. With driver: "
+	      "reservation they return by themselves, but only while all nodes "
+	      "are members, run 0.6.0 or later, and reach their disks.",
+		"A path or the array has failed during a registration." },
+	    { "Bring all nodes back, or follow the step that health names.",
+		"See \"Disks that lost their keys\" in clusterd-fencing(7)." } },
 	{ "LOCKSPACE_BLOCKED", SEV_ERROR, SCOPE_NODE, lockspace_blocked,
 	    "The recovery of a lockspace does not finish. If the message says "
 	    "that the lockspace runs, only programs that need a lost node's "

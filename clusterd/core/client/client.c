@@ -517,9 +517,12 @@ client_close(struct client_layer *cl, uint64_t client, const char *why,
     struct bus *bus)
 {
 	struct client *c = find(cl, client);
+	struct client_mount *m = mount_of(cl, client);
 
 	if (c == NULL)
 		return;
+	if (m != NULL)
+		mount_faults_note_close(&m->troubles, why, bus->now);
 	close_client(bus, client, why);
 	drop(cl, c, true, true, bus);
 }

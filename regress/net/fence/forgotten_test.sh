@@ -94,7 +94,8 @@ pair_cleanup() { cleanup; }
 atf_test_case absent cleanup
 absent_body() {
 	start_cluster forgotten-absent 3
-	lab stop gamma || atf_fail "gamma does not stop"
+	on gamma 'pkill -F /run/clusterd/clusterd.pid' || atf_fail "gamma does not stop"
+	is alpha '.votes == 2'
 	forget_keys
 	type_step alpha 'clusterd-reserve register demo 1'
 	type_step beta 'clusterd-reserve register demo 2'
