@@ -42,7 +42,7 @@ struct job_request {
 	bool	 outvoted;
 	/* For driver: reservation. */
 	const struct conf *conf;
-	enum fence_action task;	/* of a FENCE_TEST: FENCE_CHECK or later, or 0 */
+	enum fence_action task;	/* of a test: FENCE_CHECK or later, or 0 */
 	uint32_t unkeyed;	/* the volumes that do not have our key yet */
 };
 

@@ -90,7 +90,7 @@ judge_scsi(struct path *p, const sg_io_hdr_t *h, bool *attention)
 	}
 	sense_describe_scsi(p, key, code);
 	*attention = key == SENSE_UNIT_ATTENTION;
-	/* A host or a hypervisor may invent other errors for its own timeout. */
+	/* A hypervisor may invent other errors for its own timeout. */
 	p->declined = h->host_status == 0 &&
 	    (key == SENSE_NOT_READY || code >> 8 == SENSE_NO_RESOURCES);
 	/* A missing logical unit or a lack of resources may pass. */

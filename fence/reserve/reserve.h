@@ -41,7 +41,7 @@ struct path {
 	bool	 silent;		/* it is not asked again (paths.2) */
 	bool	 keeps_victim;		/* after a removal (keys.9) */
 	bool	 no_persistence;	/* it has refused to store keys */
-	bool	 declined;		/* its last PR_FAILED came from the disk */
+	bool	 declined;		/* the disk itself gave PR_FAILED */
 	bool	 declared_lio;		/* by the operator */
 	enum pr_removal removal;
 	char	 error[96];		/* of its last command that failed */

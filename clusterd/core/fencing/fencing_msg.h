@@ -23,7 +23,7 @@ enum fence_more {
 	 */
 	FM_TESTED,
 	FM_PAST, /* u8 enum history_part; u16 n; n x entry (fence_history.h) */
-	FM_START_OVER, /* FEATURE_0_4: the sender claims a turn (node_proof.4) */
+	FM_START_OVER, /* FEATURE_0_4: it claims a turn (node_proof.4) */
 	FM_REPAIR	/* FEATURE_0_6: u64 epoch; u8 enum repair_step; u8 ok */
 };
 

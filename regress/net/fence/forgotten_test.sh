@@ -8,12 +8,14 @@
 SRC=@SRC@
 O=@O@
 . "$SRC/regress/rig/net/labs.sh"
+. "$SRC/regress/rig/net/old.sh"
 
 # The number of the node's path, as reservations.c has it.
 path_of() { readlink "$D/array/$1" | sed 's/.*loop//'; }
 
 # install_build NODE BUILD: the daemon runs the clusterd-reserve beside itself.
 install_build() {
+	rm -rf "$D/$1/mock"
 	mkdir -p "$D/$1/mock/sbin"
 	ln -s "$2/bin" "$2/lib" "$D/$1/mock"
 	ln -s "$2"/sbin/* "$D/$1/mock/sbin"
@@ -107,6 +109,7 @@ absent_cleanup() { cleanup; }
 
 atf_test_case late cleanup
 late_body() {
+	old seventh
 	start_cluster forgotten-late 3
 	late=$K/late.$(path_of gamma)
 	: >"$late"
@@ -115,11 +118,18 @@ late_body() {
 	rm "$late"
 	await_reservation
 	await_finding alpha 'error FENCE_KEYS.*standby gamma; reboot'
+	# An executor of 0.5.0 obeys the mark too.
+	lab kill beta && install_build beta "$(of seventh)" && lab start beta || atf_fail "no downgrade"
+	await_mount beta
 	lab loss gamma 100 || atf_fail "gamma keeps its network"
-	says alpha 'gamma: attempt 2 failed.*may still reach the disks'
+	says alpha 'gamma: attempt . failed.*may still reach the disks'
+	says alpha 'gamma: attempt . failed.*is not trusted'
 	atf_check -s exit:1 grep 'gamma is \(fenced\|cut off\)' "$D/alpha/log"
 	lab kill gamma && lab loss gamma 0 && lab start gamma || atf_fail "gamma does not reboot"
 	await_mount gamma
+	await_finding alpha 'error FENCE_KEYS[^;]*; next: cluster upgrade'
+	lab kill beta && install_build beta "$O" && lab start beta || atf_fail "no upgrade"
+	await_mount beta
 	eventually 60 is_armed || atf_fail "the error stays: $(cat health)"
 	fence_node gamma
 }
