@@ -383,11 +383,11 @@ print_node() {
 	    sed -E 's/[^,]*:[^,]*/"&"/g; s/,/, /g')]}"
 }
 
-# plan_queue HOST ROLE PATH: the commands of the remedy are not folded.
+# plan_queue HOST ROLE PATH: each command of the remedy gets a line.
 plan_queue() {
 	has "$1" "$2.limit" || return 0
 	item "Warning FS_NO_QUEUE: $3 on $(name_of "$1"): $(fact "$1" "$2.limit").  An outage of the array can then end the mount, and the host needs a reboot.  On that host:"
-	fact "$1" "$2.remedy" | sed 's/^run: //; s/; /\n/g' | sed 's/^/      /'
+	fact "$1" "$2.remedy" | sed 's/^run: //; s/; /\n/g' | fold -s -w 74 | sed 's/ *$//; s/^/      /'
 }
 
 plan_watchdog() {

@@ -99,6 +99,7 @@ status_disk(const struct node *nd, struct advice *a)
 			    "volume %s was unmounted; type: mount %s", t.fs,
 			    t.fs);
 		else if (strcmp(t.trouble.kind, "hidden") != 0 &&
+		    strcmp(t.trouble.kind, "unqueued") != 0 &&
 		    strcmp(t.trouble.kind, "missing") != 0)
 			snprintf(a->next, sizeof(a->next),
 			    strcmp(t.trouble.kind, "frozen") == 0 ?
