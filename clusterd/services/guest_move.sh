@@ -181,10 +181,10 @@ recover_source() {
 
 # resume_source PID: guest_move.2.  The pause of a later migration is not ours.
 resume_source() {
-	while sleep 0.5 && find_qemu && [ "$pid" = "$1" ] && ! has_move sending, &&
-	    ! has_move copied,; do
+	while sleep 0.5 && find_qemu && [ "$pid" = "$1" ] && ! has_move copied,; do
 		ask domstate --reason "$uuid" || continue
 		is_paused_by_job || break
+		! has_move sending, && ! has_move aborting, || continue
 		with_entry return_files
 		! ask resume "$uuid" || { announce_guest && break; }
 	done
