@@ -106,6 +106,8 @@ struct conf_fs {
 
 /* The response to a release that does not end. */
 enum conf_on_stuck { ON_STUCK_WAIT = 0, ON_STUCK_FENCE };
+/* The least fence after which another node may start the service. */
+enum conf_failover { FAILOVER_POWER = 0, FAILOVER_RESERVATION };
 
 /* Units of systemd and addresses that one node has at a time. */
 struct conf_service {
@@ -129,6 +131,7 @@ struct conf_service {
 	enum conf_on_stuck on_stuck;
 	char		 guest[CONF_PATH_LEN];	/* libvirt's XML; "": none */
 	uint64_t	 migrate_us;
+	enum conf_failover failover;
 };
 
 /* Which links data goes over; the first is the default. */

@@ -52,6 +52,7 @@ static const char *const sides[] = { "user", "kernel" };
 static const char *const stacks[] = { "none", "corosync" };
 static const char *const loglevels[] = { "info", "debug" };
 static const char *const responses[] = { "wait", "fence" };
+static const char *const failovers[] = { "power", "reservation" };
 static const char *const mtus[] = { "auto" };
 
 /* RFC 2474, 2597, 3246, 5865. */
@@ -515,6 +516,8 @@ const struct field conf_service_fields[] = {
 	{ "migrate_timeout",
 	    TIME(conf_service, migrate_us, 1000000, 86400000000),
 	    .optional = true, .preset = CONF_MIGRATE_US },
+	{ "failover", WORD(conf_service, failover, failovers),
+	    .optional = true },
 	{ .name = NULL },
 };
 

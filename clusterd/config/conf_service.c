@@ -9,17 +9,18 @@
 
 #include "conf_field.h"
 #include "conf_finding.h"
+#include "conf_reservation.h"
 #include "conf_same.h"
 #include "conf_service.h"
-#include "conf_storage.h"
 
 #define GUEST_UNIT "clusterd-guest@"
 
 enum {
-	ENTRY_MAX = 65536, /* bytes, encoded */
-	FIFTH_FIELDS = 9,  /* the rows of an entry that 0.3.0 has */
-	SIXTH_FIELDS = 14, /* and 0.4.0 */
-	SERVICE_TYPES = 4  /* the first of the suffixes */
+	ENTRY_MAX = 65536,   /* bytes, encoded */
+	FIFTH_FIELDS = 9,    /* the rows of an entry that 0.3.0 has */
+	SIXTH_FIELDS = 14,   /* and 0.4.0 */
+	SEVENTH_FIELDS = 16, /* and 0.5.0 */
+	SERVICE_TYPES = 4    /* the first of the suffixes */
 };
 
 static const char *const suffixes[] = { ".service", ".socket", ".timer",
@@ -149,10 +150,42 @@ conf_service_migrates(const struct conf *c, const struct conf_service *s)
 }
 
 bool
+conf_service_fails_over(const struct conf *c, const struct conf_service *s,
+    enum freed freed)
+{
+	return freed == FREES_ALL ||
+	    (freed == FREES_VOLUMES && s->failover == FAILOVER_RESERVATION &&
+		conf_reservation(c) != NULL);
+}
+
+/* The kernel's mounts do not end with the node's key. */
+static bool
+has_kernel_volume(const struct conf *c, const struct conf_service *s)
+{
+	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
+		if (fs->driver == SIDE_KERNEL &&
+		    conf_service_has_volume(s, fs->name))
+			return true;
+	return false;
+}
+
+const char *
+conf_service_advise_failover(const struct conf *c, const struct conf_service *s,
+    enum freed freed)
+{
+	return conf_service_is_guest(s) && freed == FREES_VOLUMES &&
+		conf_reservation(c) != NULL && !has_kernel_volume(c, s) ?
+	    "if the guest has no storage or device of its own, stop it, and "
+	    "add  failover: reservation  to its entry" :
+	    conf_advise_level(c->quorum.two_node);
+}
+
+bool
 conf_service_same_parts(const struct conf_service *a,
     const struct conf_service *b)
 {
 	bool same = a->nunits == b->nunits && a->naddresses == b->naddresses &&
+	    a->failover == b->failover &&
 	    strcmp(a->interface, b->interface) == 0;
 
 	for (unsigned i = 0; same && i < a->nunits; i++)
@@ -194,9 +227,10 @@ conf_service_find_new_key(const struct conf_service *s)
 uint64_t
 conf_service_revision(const struct conf *c, const struct conf_service *s)
 {
-	const size_t rows =
-	    conf_service_find_new_key(s) == NULL ? FIFTH_FIELDS : SIXTH_FIELDS;
-	struct field old[SIXTH_FIELDS + 1] = { { .name = NULL } };
+	const size_t rows = s->guest[0] != '\0'	 ? SEVENTH_FIELDS :
+	    conf_service_find_new_key(s) == NULL ? FIFTH_FIELDS :
+						   SIXTH_FIELDS;
+	struct field old[SEVENTH_FIELDS + 1] = { { .name = NULL } };
 	uint8_t hash[crypto_generichash_BYTES_MIN];
 	const struct conf_fs *fs;
 	struct wbuf w;
@@ -204,8 +238,8 @@ conf_service_revision(const struct conf *c, const struct conf_service *s)
 
 	wbuf_init(&w, ENTRY_MAX);
 	memcpy(old, conf_service_fields, rows * sizeof(old[0]));
-	field_encode(s->guest[0] == '\0' ? old : conf_service_fields, s, true,
-	    &w);
+	field_encode(s->failover == FAILOVER_POWER ? old : conf_service_fields,
+	    s, true, &w);
 	for (unsigned i = 0; i < s->nvolumes; i++) {
 		if ((fs = conf_fs_byname(c, s->volumes[i])) == NULL)
 			continue;
@@ -347,6 +381,13 @@ check_guest(struct check *k, const struct conf_service *s)
 		report_guest(k, s, "migrate_timeout",
 		    "is no guest, so it never migrates",
 		    "remove migrate_timeout");
+	if (s->failover != FAILOVER_POWER &&
+	    (!is_guest || has_kernel_volume(k->c, s)))
+		report_guest(k, s, "failover",
+		    is_guest ?
+			"has a volume of the kernel, which a reservation does not free" :
+			"is no guest, so a reservation does not stop it",
+		    "remove failover");
 	if (!is_guest)
 		return;
 	if (!conf_service_same_parts(s, &own))
@@ -409,7 +450,8 @@ check_nodes(struct check *k, const struct conf_service *s)
 			continue;
 		allowed++;
 		if (weak == NULL && n->nlevels > 0 &&
-		    conf_fence_frees(c, n, NULL) != FREES_ALL)
+		    !conf_service_fails_over(c, s,
+			conf_fence_frees(c, n, NULL)))
 			weak = n;
 	}
 	if (allowed == 0) {
@@ -426,7 +468,8 @@ check_nodes(struct check *k, const struct conf_service *s)
 		    s->name, weak->name,
 		    conf_explain_freed(conf_fence_frees(c, weak, NULL)));
 		fix(k, "%s; see clusterd-fencing(7)",
-		    conf_advise_level(c->quorum.two_node));
+		    conf_service_advise_failover(c, s,
+			conf_fence_frees(c, weak, NULL)));
 		end(k);
 	}
 }

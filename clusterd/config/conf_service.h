@@ -6,7 +6,7 @@
 #ifndef CONF_SERVICE_H
 #define CONF_SERVICE_H
 
-#include "conf.h"
+#include "conf_storage.h"
 
 /* The longest name of a unit, without its suffix. */
 #define CONF_UNIT_STEM_MAX (CONF_UNIT_LEN - sizeof(".service"))
@@ -51,5 +51,11 @@ const char *conf_service_find_new_key(const struct conf_service *);
 /* A hash of the entry, and of the mount points and nodes of its volumes. */
 uint64_t conf_service_revision(const struct conf *,
 	    const struct conf_service *);
+/* Does the fence of a node, with this result, let the service fail over? */
+bool	 conf_service_fails_over(const struct conf *,
+	    const struct conf_service *, enum freed);
+/* The step after which it would. */
+const char *conf_service_advise_failover(const struct conf *,
+	    const struct conf_service *, enum freed);
 
 #endif /* CONF_SERVICE_H */

@@ -12,6 +12,29 @@
 #define RETRY_US    UINT64_C(1000000) /* each crash doubles it */
 #define RANK_DOUBT  (1U << 25)	      /* above each rank of a node */
 
+const char *
+service_name_space(enum conf_failover failover)
+{
+	return failover == FAILOVER_POWER ? SERVICE_SPACE : GUEST_SPACE;
+}
+
+bool
+service_is_space(const char *name)
+{
+	return strcmp(name, SERVICE_SPACE) == 0 ||
+	    strcmp(name, GUEST_SPACE) == 0;
+}
+
+bool
+service_needs_space(const struct conf_service *s, const char *name)
+{
+	if (strcmp(name, GUEST_SPACE) == 0)
+		return conf_service_is_guest(s);
+	if (s->failover == FAILOVER_POWER)
+		return strcmp(name, SERVICE_SPACE) == 0;
+	return conf_service_has_volume(s, name);
+}
+
 void
 service_name_key(char key[SERVICE_KEY_LEN], const char *service, uint16_t node)
 {
@@ -315,6 +338,8 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 			p->old = m;
 		if (service_is_receiving(r))
 			p->receiver = m;
+		if (r->reason == REASON_UNSETTLED)
+			p->unsettled = m;
 		rank = get_rank(c, s, wish, p, m);
 		/* A node also stops a unit that has run without the lock. */
 		if (r->state == SERVICE_STUCK)
@@ -334,6 +359,7 @@ service_find_place(const struct conf *c, const struct conf_service *s,
 		p->mounting = NULL;
 	p->open &= p->holder == NULL && p->stuck == NULL;
 	p->open &= p->receiver == NULL;
+	p->open &= p->unsettled == NULL;
 }
 
 /* service_keys.4 */

@@ -25,6 +25,8 @@
  * service_keys.9  A spare with a doubt about a guest ranks after the others,
  *     and one without the memory last, unless a cold move names it.  Version
  *     0.5.0 would choose another node, so such a member suspends this rule.
+ * service_keys.10  No node may lock while a member reports that the key
+ *     failover has not taken effect there (runner_failover.c).
  *
  * clusterd-protocol(7), section 8.8.
  */
@@ -35,7 +37,9 @@
 #include "ipc/reason.h"
 #include "conf_service.h"
 
-#define SERVICE_SPACE	"clusterd:services"	/* the lockspace */
+/* The lockspaces.  The second has the guests with failover: reservation. */
+#define SERVICE_SPACE	"clusterd:services"
+#define GUEST_SPACE	"clusterd:guests"
 /* The wish is PREFIX NAME, and a report PREFIX NAME/NODE-ID. */
 #define SERVICE_PREFIX	"clusterd.service/"
 /* An ephemeral key of `standby`: the node with this id accepts no guest. */
@@ -182,6 +186,7 @@ struct service_place {
 	const struct service_member *mounting;
 	const struct service_member *old;	/* runs version 0.3.0 */
 	const struct service_member *unaware;	/* of enum guest_finding */
+	const struct service_member *unsettled;	/* service_keys.10 */
 	bool		 open;			/* a spare may lock */
 	uint32_t	 round;			/* the highest */
 };
@@ -193,6 +198,11 @@ struct service_timers {
 	bool		 runs;
 };
 
+const char *service_name_space(enum conf_failover);
+/* Is this one of those two lockspaces? */
+bool	 service_is_space(const char *name);
+/* Must a start wait while this lockspace waits for a fence?  See runner.4. */
+bool	 service_needs_space(const struct conf_service *, const char *name);
 /* With node 0, the key of the wish. */
 void	 service_name_key(char key[SERVICE_KEY_LEN], const char *service,
 	    uint16_t node);

@@ -391,6 +391,7 @@ turn_ends(void *arg)
 	qdevice_link_carrier(engine.qdevice, engine.conf, engine.self,
 	    engine.heard_at, engine.now);
 	engine_send_keepalives(engine.parent, engine.node);
+	engine_send_guest_lease(engine.parent, engine.node);
 	arm_timer();
 	rest();
 }

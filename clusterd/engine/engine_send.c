@@ -134,3 +134,26 @@ engine_send_keepalives(struct ipc *parent, const struct node *n)
 	engine_send_bytes(parent, M_FEED, out.data, out.len);
 	wbuf_free(&out);
 }
+
+void
+engine_send_guest_lease(struct ipc *parent, const struct node *n)
+{
+	static struct guest_lease sent;
+	struct guest_lease l;
+	uint64_t boot, steady;
+	struct wbuf out;
+
+	if (!node_get_guest_lease(n, &l) ||
+	    (l.is_lost == sent.is_lost && l.run_until >= sent.run_until &&
+		l.run_until < sent.run_until + GUEST_GRACE_US / 20))
+		return;
+	sent = l;
+	boot = clock_boot_us();
+	steady = clock_steady_us();
+	wbuf_init(&out, 32);
+	wbuf_u64(&out, to_boot_clock(l.resume_until, boot, steady));
+	wbuf_u64(&out, to_boot_clock(l.run_until, boot, steady));
+	wbuf_u8(&out, l.is_lost);
+	engine_send_bytes(parent, M_GUEST_LEASE, out.data, out.len);
+	wbuf_free(&out);
+}

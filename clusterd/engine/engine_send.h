@@ -18,5 +18,6 @@ void	 engine_send_mount(struct ipc *, const struct action *);
 void	 engine_send_event(const struct action *); /* ACT_EVENT */
 /* For the watchdog.  Call at least once per heartbeat. */
 void	 engine_send_keepalives(struct ipc *, const struct node *);
+void	 engine_send_guest_lease(struct ipc *, const struct node *);
 
 #endif /* ENGINE_SEND_H */

@@ -40,7 +40,8 @@ is_used(const struct space *s, bool persistent)
 }
 
 static unsigned
-list_spaces(bool persistent, const char *except, char *names, size_t size)
+list_spaces(bool persistent, bool (*is_exempt)(const char *), char *names,
+    size_t size)
 {
 	unsigned i, n = 0;
 
@@ -48,7 +49,7 @@ list_spaces(bool persistent, const char *except, char *names, size_t size)
 		names[0] = '\0';
 	for (i = 0; page != NULL && i < KSPACES_MAX; i++) {
 		if (!is_used(&page->space[i], persistent) ||
-		    strcmp(page->space[i].name, except) == 0)
+		    (is_exempt != NULL && is_exempt(page->space[i].name)))
 			continue;
 		if (n++ > 0 && size > 0)
 			(void)strlcat(names, ", ", size);
@@ -61,19 +62,20 @@ list_spaces(bool persistent, const char *except, char *names, size_t size)
 unsigned
 kspaces_names(char *names, size_t size)
 {
-	return list_spaces(false, "", names, size);
+	return list_spaces(false, NULL, names, size);
 }
 
 unsigned
 kspaces_persistent(char *names, size_t size)
 {
-	return list_spaces(true, "", names, size);
+	return list_spaces(true, NULL, names, size);
 }
 
 unsigned
-kspaces_other_persistent(const char *except, char *names, size_t size)
+kspaces_other_persistent(bool (*is_exempt)(const char *), char *names,
+    size_t size)
 {
-	return list_spaces(true, except, names, size);
+	return list_spaces(true, is_exempt, names, size);
 }
 
 bool
@@ -89,7 +91,7 @@ kspaces_has_persistent(const char *name)
 unsigned
 kspaces_count(void)
 {
-	return list_spaces(false, "", NULL, 0);
+	return list_spaces(false, NULL, NULL, 0);
 }
 
 int

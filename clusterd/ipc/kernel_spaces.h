@@ -52,7 +52,8 @@ void	 kspaces_closed(uint64_t client);
 void	 kspaces_set_persistent(const char *name, bool);
 /* As kspaces_names(); size may be 0. */
 unsigned kspaces_persistent(char *names, size_t size);
-unsigned kspaces_other_persistent(const char *except, char *names, size_t size);
+unsigned kspaces_other_persistent(bool (*is_exempt)(const char *name),
+	    char *names, size_t size);
 bool	 kspaces_has_persistent(const char *name);
 
 #endif /* KERNEL_SPACES_H */

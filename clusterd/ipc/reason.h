@@ -16,6 +16,8 @@
 #define SERVICE_VACATES	"the node prepares for standby"
 #define SERVICE_ABORT_HANGS "the guest may be paused, because libvirt does " \
 	"not end its migration; see the log there"
+#define SERVICE_UNSETTLED "the new key failover takes effect when all members " \
+	"have it, and each lost node is off or back; see: why fence"
 #define WAIT_PEER_LOCK	"another node does not release"
 #define WAIT_PEER_RECOVERY "locks wait for the recovery of another node's mount"
 #define REPLAY_BAD_BLOCK "medium error in block"
@@ -43,7 +45,8 @@ enum reason {
 	REASON_REPLAY_READ, REASON_REPLAY_WRITE,
 	REASON_MOUNT_MOVED, REASON_PROBER_DENIED, REASON_PROBER_SILENT,
 	REASON_KERNEL,
-	REASON_HELD_WRITES, REASON_PERSISTENT_LOCKS
+	REASON_HELD_WRITES, REASON_PERSISTENT_LOCKS,
+	REASON_UNSETTLED
 };
 
 enum reason reason_find(enum reason_topic, const char *text);

@@ -233,7 +233,8 @@ kdlm_child_lost(struct kdlm_child *k, bool served)
 	stop_kdlm(k);
 	reboot_machine(k, "the engine has ended");
 	if (k->lost || !served ||
-	    kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) == 0)
+	    kspaces_other_persistent(service_is_space, names, sizeof(names)) ==
+		0)
 		return;
 	log_warnx("this machine is restarted, because the engine has ended "
 		  "with persistent locks in %s",

@@ -27,6 +27,7 @@
 #include "volumes/mount_points.h"
 #include "service_guard.h"
 #include "services/service_files.h"
+#include "services/service_freeze.h"
 #include "services/service_release.h"
 #include "volumes/volume_unit.h"
 #include "volumes/volumes.h"
@@ -376,6 +377,7 @@ main(int argc, char **argv)
 		usage();
 	/* A service that waits for a killed mount cannot be stopped. */
 	if (action == 'r') {
+		freezer_kill_guests(NULL);
 		fuse_abort_killed(HOLD_DIR);
 		service_cut_all();
 	}

@@ -278,6 +278,9 @@ engine_message(void *arg, const struct msg *m)
 	    lock_program_message(parent.loop, engine_channel, m))
 		return true;
 	switch (m->type) {
+	case M_GUEST_LEASE:
+		service_child_take_lease(parent.services, m);
+		break;
 	case M_READY:
 		engine_ready();
 		break;

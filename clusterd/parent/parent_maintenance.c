@@ -324,7 +324,7 @@ count_grace_seconds(struct parent_maint *up)
 	}
 	if (up->grace_from == 0)
 		up->grace_from = now;
-	if (kspaces_has_persistent(SERVICE_SPACE))
+	if (service_child_has_locks())
 		for (unsigned i = 0; i < c->nservices; i++)
 			us = MAX(us,
 			    c->services[i].stop_us +
@@ -428,7 +428,8 @@ run_search(const void *arg, int fd)
 
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);
-	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
+	if (kspaces_other_persistent(service_is_space, names, sizeof(names)) >
+	    0)
 		(void)snprintf(text, sizeof(r.text),
 		    USERS_PERSISTENT "%s (a stop waits for them; see: "
 				     "locks), ",

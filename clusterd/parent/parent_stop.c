@@ -118,14 +118,15 @@ persistent_progress(char *text, size_t size)
 	uint64_t now = clock_boot_us();
 	char names[256];
 
-	if (kspaces_other_persistent(SERVICE_SPACE, names, sizeof(names)) > 0)
+	if (kspaces_other_persistent(service_is_space, names, sizeof(names)) >
+	    0)
 		snprintf(text, size,
 		    "waiting for the persistent locks in %s: have their "
 		    "programs unlock them; for orphans, once nothing on this "
 		    "node uses what they protect: clustershell --yes purge "
 		    "LOCKSPACE",
 		    names);
-	else if (kspaces_has_persistent(SERVICE_SPACE))
+	else if (service_child_has_locks())
 		strlcpy(text,
 		    "waiting for a service; see: clustershell service", size);
 	else

@@ -15,6 +15,7 @@
 #include "service_child.h"
 #include "services/runner.h"
 #include "services/service_files.h"
+#include "services/service_freeze.h"
 #include "services/service_release.h"
 #include "services/service_reload.h"
 
@@ -40,6 +41,8 @@ struct service_child {
 	unsigned ticks;	   /* since the last status, or the release's start */
 	struct runner_orders orders;
 	struct runner_status status;
+	struct freezer freezer;
+	struct loop_timer *freeze_timer;
 };
 
 static bool
@@ -130,6 +133,30 @@ kill_runner(struct service_child *c)
 	supervise_signal(&c->runner, SIGKILL);
 }
 
+static void
+enforce_lease(void *arg)
+{
+	struct service_child *c = arg;
+	uint64_t us;
+
+	if (c->phase == PHASE_SERVING && uses_run_dir(c) &&
+	    (us = freezer_enforce(&c->freezer, c->set->conf,
+		 find_mounted(c))) != 0)
+		loop_timer_set(c->freeze_timer, us);
+}
+
+void
+service_child_take_lease(struct service_child *c, const struct msg *m)
+{
+	struct rbuf r;
+
+	rbuf_init(&r, m->data, m->len);
+	c->freezer.lease.resume_until = rbuf_u64(&r);
+	c->freezer.lease.run_until = rbuf_u64(&r);
+	c->freezer.lease.is_lost |= rbuf_u8(&r) != 0;
+	enforce_lease(c);
+}
+
 /* Follows each update of the volumes, and therefore each reload. */
 static void
 update_runner(void *arg)
@@ -137,6 +164,7 @@ update_runner(void *arg)
 	struct service_child *c = arg;
 	const uint64_t mounted = c->orders.mounted;
 
+	enforce_lease(c);
 	c->orders.mounted = find_mounted(c);
 	if (!c->runner.running) {
 		if (!c->waits && needs_runner(c))
@@ -195,11 +223,18 @@ end_release(struct service_child *c)
 	c->released(NULL);
 }
 
+bool
+service_child_has_locks(void)
+{
+	return kspaces_has_persistent(SERVICE_SPACE) ||
+	    kspaces_has_persistent(GUEST_SPACE);
+}
+
 static bool
 has_remains(const struct service_child *c)
 {
 	return uses_run_dir(c) &&
-	    (kspaces_has_persistent(SERVICE_SPACE) || service_has_held());
+	    (service_child_has_locks() || service_has_held());
 }
 
 static void
@@ -225,6 +260,7 @@ on_release_exit(void *arg, const char *how)
 	}
 	log_info("services: released");
 	kspaces_set_persistent(SERVICE_SPACE, false); /* service_child.1 */
+	kspaces_set_persistent(GUEST_SPACE, false);
 	end_release(c);
 }
 
@@ -304,6 +340,9 @@ service_child_stop(struct service_child *c)
 void
 service_child_end(struct service_child *c)
 {
+	if (uses_run_dir(c))
+		freezer_kill_guests(c->set->conf);
+	c->freezer = (struct freezer){ .is_paused = false };
 	if (!c->runner.running && !has_remains(c)) {
 		c->phase = PHASE_OFF;
 		return;
@@ -351,6 +390,7 @@ service_child_new(struct loop *loop, const struct parent_setup *set,
 	c->volumes = volumes;
 	c->released = released;
 	c->timer = loop_timer_new(loop, on_tick, c);
+	c->freeze_timer = loop_timer_new(loop, enforce_lease, c);
 	supervise_init(&c->runner, loop, &runner_row, c);
 	supervise_init(&c->release, loop, &release_row, c);
 	volumes_watch(volumes, must_mount_wait, update_runner, c);
@@ -363,5 +403,6 @@ service_child_free(struct service_child *c)
 	supervise_free(&c->runner);
 	supervise_free(&c->release);
 	loop_timer_free(c->timer);
+	loop_timer_free(c->freeze_timer);
 	free(c);
 }

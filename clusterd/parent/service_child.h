@@ -37,5 +37,9 @@ void	 service_child_stop(struct service_child *);
 /* The engine has exited, or the daemon starts: service_child.1. */
 void	 service_child_end(struct service_child *);
 bool	 service_child_is_busy(const struct service_child *);
+/* M_GUEST_LEASE; see services/service_freeze.h. */
+void	 service_child_take_lease(struct service_child *, const struct msg *);
+/* Has the engine recorded a persistent lock of a service? */
+bool	 service_child_has_locks(void);
 
 #endif /* SERVICE_CHILD_H */

@@ -82,6 +82,11 @@ is_in_slice() {
 	grep -s ^0:: "/proc/$pid/cgroup" | grep -qF "/clusterd.slice/$(print_slice)/"
 }
 
+# Prints the control group of qemu.
+print_scope() {
+	sed -n 's,^0::\(.*\.scope\).*,/sys/fs/cgroup\1,p' "/proc/$pid/cgroup"
+}
+
 # qemu's own announcement to the switches came while the guest was paused.
 announce_guest() {
 	ask qemu-monitor-command "$uuid" --hmp announce_self || :
@@ -171,7 +176,15 @@ await_state() {
 	fail "the qemu of $name has exited; see $QEMU_LOGS/$name.log"
 }
 
+# service_freeze.3.  After the daemon's death, its own unit first waits for the mounts.
+follow_daemon() {
+	_scope=$(print_scope)
+	read -r _daemon </run/clusterd/clusterd.pid || fail "clusterd does not run"
+	{ tail --pid="$_daemon" -f /dev/null && echo 1 >"$_scope/cgroup.kill"; } >/dev/null 2>&1 &
+}
+
 start_guest() {
+	! grep -qs " failover=" "$SERVICES/$name.held" || failover=yes
 	rm -rf "$state" && mkdir -p "$state" || exit 1
 	has_move arrived, || with_entry create_guest # guest.2
 	await_state
@@ -188,6 +201,7 @@ start_guest() {
 		fail "libvirt has started $name outside its slice; see: systemctl status systemd-machined"
 	fi
 	[ -e "$SERVICES/$name.permit" ] || fail "this node no longer has the service $name"
+	[ -z "$failover" ] || follow_daemon
 	if [ "$answer" != running ] && ! ask_at qemu:///system 0 resume "$uuid"; then
 		_why=$(quote_error)
 		await_state
@@ -229,8 +243,9 @@ main() {
 	--help) echo "$USAGE" && exit ;;
 	esac
 	[ $# -ge 2 ] || usage
-	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner='' role=''
+	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner='' role='' failover=''
 	shift 2
+	[ "$verb" != test-failover ] || verb=test failover=yes
 	case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
 	case $verb,$# in
 	send,3 | copy,3 | abort,1)

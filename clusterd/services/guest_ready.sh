@@ -14,6 +14,21 @@ list_domains() {
 	printf '%s\n' "$answer"
 }
 
+# A reservation does not stop the writes through such a device, nor does a pause.
+check_passed() {
+	_passed=$(print_fact passed | head -n 1)
+	while IFS= read -r _network <&7; do
+		[ -n "$_network" ] || continue
+		ask net-dumpxml --network "$_network" ||
+		    fail "the guest needs the network $_network: $(quote_error); see: virsh net-list --all"
+		case $answer in *"<forward mode='hostdev'"*) _passed="network $_network" ;; esac
+	done 7<<-EOF
+	$(print_fact network)
+	EOF
+	[ -z "$_passed" ] ||
+	    refuse $FLAWED "a reservation cannot stop the guest's passed-through device ($_passed): remove that device, or the key failover"
+}
+
 # check_node XML MOUNT...: these tests also precede each boot.
 check_node() {
 	command -v virsh >/dev/null ||
@@ -28,6 +43,7 @@ check_node() {
 	*) read_facts guest "$@" ;;
 	esac
 	check_record "$1"
+	[ -z "$failover" ] || check_passed
 	[ "$verb" != check ] || return 0
 	# Otherwise "virsh start" or autostart would run the guest without the lock.
 	_defined=$(printf '%s\n' "$_domains" | sed -n \

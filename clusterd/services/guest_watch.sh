@@ -34,6 +34,8 @@ check_ports() {
 # watch_guest XML MOUNT...: volumes is "free", "blocked", or "shared" in a migration.
 watch_guest() {
 	[ -e "$state/pid" ] && find_qemu && is_in_slice || return 0
+	! grep -qs 1 "$(print_scope)/cgroup.freeze" || # service_freeze.2
+	    fail "the guest is paused until its node is known not to be fenced; see: why fence" $DOWN
 	if record_change "$1" && [ "$volumes" = free ] && write_record "$1"; then
 		[ "$(print_recorded boot | sort -u)" = "$(print_recorded live)" ] || return_files "$@"
 	fi

@@ -215,11 +215,13 @@ on_view(void *arg, const struct cl_view *v)
 
 /* --- the loop ---------------------------------------------------------- */
 
-static bool
-has_obsolete(void)
+bool
+runner_has_obsolete(const char *name)
 {
 	for (unsigned i = runner.args.conf->nservices; i < runner.n; i++)
-		if (runner.services[i].state != SERVICE_IDLE)
+		if (runner.services[i].state != SERVICE_IDLE &&
+		    (name == NULL ||
+			strcmp(runner.services[i].entry->name, name) == 0))
 			return true;
 	return false;
 }
@@ -243,7 +245,7 @@ tend_guards(void)
 	    !service_is_recorded(c))
 		runner.guard_task.result.ok = false;
 	if (runner.machine != NULL || runner.guard_task.result.ok ||
-	    runner.guard_task.pid != 0 || has_obsolete() ||
+	    runner.guard_task.pid != 0 || runner_has_obsolete(NULL) ||
 	    !runner_is_due(runner.guard_at))
 		return;
 	runner.guard_at = runner.now + 10 * RUNNER_TICK_US;
@@ -293,11 +295,12 @@ update_all(void *arg)
 		service_advance(s);
 		/* service_keys.2.  A paused guest waits for no other entry. */
 		if (runner.synced && !s->obsolete &&
-		    (!has_obsolete() || s->report.move.serial != 0) &&
+		    !runner_has_obsolete(
+			s->report.move.serial != 0 ? s->entry->name : NULL) &&
 		    (s->probed || s->held || runner.machine != NULL))
 			publish_keys(s);
 	}
-	lock_tend_space();
+	lock_tend_spaces();
 	send_status();
 	loop_timer_set(runner.timer, runner.wake_at - runner.now);
 }
@@ -346,6 +349,7 @@ load_services(const struct conf *c)
 		s->plugged_at = runner.now;
 		service_load_wish(s);
 	}
+	failover_load();
 	if (runner.machine != NULL)
 		return;
 	if ((runner.files = service_lock_files()) == -1 ||

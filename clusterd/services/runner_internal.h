@@ -23,8 +23,11 @@
  * runner.2  An address or permit is added only under the persistent lock.
  * runner.3  A lock under which the service has started is unlocked or purged
  *     only after a release has ended.
- * runner.4  No service starts while the lockspace waits for a fence.  The lost
- *     node may run the same unit or address under an earlier name.
+ * runner.4  No service starts while its lockspace waits for a fence: the lost
+ *     node may run the same unit or address under an earlier name.  A guest
+ *     with failover: reservation has its lock in GUEST_SPACE, and also waits
+ *     for the lockspaces of its volumes.  Any other guest waits for both
+ *     SERVICE_SPACE and GUEST_SPACE; runner_failover.c covers the reverse.
  * runner.5  A stored wish that cannot be read may be the newest "stop".  The
  *     node then reports the highest serial, so that no node starts the service
  *     (service_keys.3).  A holder shows that the shared wish is in force.
@@ -125,6 +128,8 @@ struct guest_state {
 	bool		 judged;	/* since its volumes were mounted */
 	bool		 recorded;	/* guest_write_entry() */
 	bool		 lacks_memory;
+	bool		 is_unsettled;	/* runner_failover.1 */
+	uint64_t	 settle_at;
 	struct guest_watch watch;
 	enum guest_role	 role;
 	uint64_t	 stamp;		/* of the test's other inputs */
@@ -269,7 +274,7 @@ struct runner {
 	const char	*machine;	/* service_check_machine() */
 	struct cl	*cl;
 	struct cl_view	 view;
-	struct lock_space space;
+	struct lock_space spaces[2];	/* by enum conf_failover */
 	struct ipc	*parent;
 	struct runner_status sent;
 	bool		 has_keys;
@@ -301,6 +306,8 @@ const struct service_member *runner_list_members(const struct service *,
 /* The last report in the keys, also of a lost node; NULL for an unknown one. */
 struct service_report *runner_find_report(const struct service *,
 	    uint32_t node);
+/* Does a held file without an entry await its release?  NULL: of any name. */
+bool	 runner_has_obsolete(const char *name);
 
 /* runner_check.c */
 void	 check_start(struct service *);
@@ -312,6 +319,10 @@ void	 check_judge(struct service *, const struct task_result *);
 void	 disk_advance(struct service *, bool has_volumes);
 /* The work of TASK_DISK. */
 void	 disk_read_blocks(const struct conf_service *);
+
+/* runner_failover.c.  Both set guest.is_unsettled. */
+void	 failover_load(void);
+void	 failover_settle(struct service *, const struct service_place *);
 
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
@@ -338,15 +349,17 @@ void	 lock_acquire(struct service *);
 void	 lock_drop(struct service *);
 /* Takes the next step; true if the persistent lock has that mode. */
 bool	 lock_convert(struct service *, enum cl_mode);
-/* Joins and leaves the lockspace, and adopts or purges its orphans. */
-void	 lock_tend_space(void);
+/* Joins and leaves the lockspaces, and adopts or purges their orphans. */
+void	 lock_tend_spaces(void);
+/* runner.4 */
+bool	 lock_bars_start(const struct conf_service *);
 /*
- * runner.4.  With an entry, it is also true while a volume makes its programs
- * wait for a cause that a move would not cure.
+ * The same, and also true while a volume makes its programs wait for a cause
+ * that a move would not cure.
  */
 bool	 lock_is_blocked(const struct conf_service *);
-/* Unlike lock_is_blocked(), it is false while a node only joins or leaves. */
-bool	 lock_awaits_fence(void);
+/* Unlike lock_bars_start(), it is false while a node only joins or leaves. */
+bool	 lock_awaits_fence(const struct conf_service *);
 /* These ask the daemon about the volumes, and are false without an answer. */
 bool	 lock_has_silent_mount(const struct conf_service *);
 bool	 lock_is_frozen(const struct conf_service *);

@@ -2,8 +2,8 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The locks of services.  A node is in their lockspace only while it wants or
- * has one, so that no service waits for the fence of a spare.  A lock is
+ * The locks of services.  A node is in a lockspace only while it wants or has
+ * one there, so that no service waits for the fence of a spare.  A lock is
  * requested plainly and then converted, so that waiting binds no machine.
  */
 
@@ -14,12 +14,26 @@
 #include "ipc/kernel_spaces.h"
 #include "runner_internal.h"
 
+static struct lock_space *
+get_space(const struct service *s)
+{
+	return &runner.spaces[s->entry->failover];
+}
+
+static const char *
+name_space(const struct lock_space *space)
+{
+	return service_name_space((enum conf_failover)(space - runner.spaces));
+}
+
 static void
 on_space_done(void *arg, uint32_t slot, uint32_t generation,
     const struct cl_slot *slots, unsigned n)
 {
-	runner.space.joined = !runner.space.leaves;
-	(void)cl_lockspace_options(runner.space.handle, CL_LS_PERSISTENT);
+	struct lock_space *space = arg;
+
+	space->joined = !space->leaves;
+	(void)cl_lockspace_options(space->handle, CL_LS_PERSISTENT);
 	for (unsigned i = 0; i < runner.n; i++)
 		runner.services[i].lock_at = 0;
 }
@@ -28,14 +42,16 @@ on_space_done(void *arg, uint32_t slot, uint32_t generation,
 static void
 on_space_failed(void *arg, int error, const char *why)
 {
-	fatalx("services: lockspace " SERVICE_SPACE ": %s", why);
+	fatalx("services: lockspace %s: %s", name_space(arg), why);
 }
 
 static void
 on_space_left(void *arg)
 {
-	runner.space.handle = NULL;
-	runner.space.leaves = false;
+	struct lock_space *space = arg;
+
+	space->handle = NULL;
+	space->leaves = false;
 }
 
 static const struct cl_lockspace_ops space_ops = { .done = on_space_done,
@@ -78,8 +94,10 @@ get_mode(const struct service *s)
 static void
 request_lock(struct service *s, unsigned flags, enum lock_state next)
 {
-	if (runner.space.joined &&
-	    cl_lock(runner.space.handle, s->entry->name, strlen(s->entry->name),
+	const struct lock_space *space = get_space(s);
+
+	if (space->joined &&
+	    cl_lock(space->handle, s->entry->name, strlen(s->entry->name),
 		get_mode(s), flags, on_completion, NULL, s, &s->handle) == 0)
 		s->lock = next;
 }
@@ -132,9 +150,12 @@ lock_drop(struct service *s)
 static void
 on_purged(void *arg, int error, const char *why)
 {
-	runner.space.purged = true;
+	struct lock_space *space = arg;
+
+	space->purged = true;
 	for (unsigned i = 0; i < runner.n; i++)
 		if (runner.services[i].lock == LOCK_ORPHAN &&
+		    get_space(&runner.services[i]) == space &&
 		    (error == 0 || error == ENOENT))
 			runner.services[i].lock = LOCK_NONE;
 }
@@ -144,50 +165,71 @@ on_purged(void *arg, int error, const char *why)
  * to end.  It also frees an orphan whose held file was deleted.
  */
 static bool
-may_purge(void)
+may_purge(const struct lock_space *space)
 {
 	for (struct service *s = runner.services;
-	     s < runner.services + runner.n; s++)
-		if (s->lock == LOCK_ADOPTING ||
-		    (s->lock == LOCK_ORPHAN && !s->released) ||
-		    (!s->held && !s->obsolete && !service_is_clean(s)))
+	     s < runner.services + runner.n; s++) {
+		if (!s->held && !s->obsolete && !service_is_clean(s))
 			return false;
+		if (get_space(s) == space &&
+		    (s->lock == LOCK_ADOPTING ||
+			(s->lock == LOCK_ORPHAN && !s->released)))
+			return false;
+	}
 	return runner.machine == NULL;
 }
 
-void
-lock_tend_space(void)
+/* Only the locks of an earlier runner can be orphans. */
+static bool
+may_have_orphans(const struct lock_space *space)
+{
+	for (unsigned i = 0; i < runner.n; i++)
+		if (runner.services[i].held &&
+		    get_space(&runner.services[i]) == space)
+			return true;
+	return kspaces_has_persistent(name_space(space));
+}
+
+static void
+tend_space(struct lock_space *space)
 {
 	bool wanted;
 
-	/* Only the locks of an earlier runner can be orphans. */
-	if (runner.space.handle == NULL && !runner.space.purges &&
-	    !service_has_held() && !kspaces_has_persistent(SERVICE_SPACE))
-		runner.space.purges = runner.space.purged = true;
-	wanted = !runner.space.purged && runner.machine == NULL;
+	if (space->handle == NULL && !space->purges && !may_have_orphans(space))
+		space->purges = space->purged = true;
+	wanted = !space->purged && runner.machine == NULL;
 	for (struct service *s = runner.services;
 	     s < runner.services + runner.n; s++) {
+		if (get_space(s) != space)
+			continue;
 		if (s->lock == LOCK_ORPHAN && runner_is_due(s->lock_at))
 			request_lock(s, CL_LKF_PERSISTENT | CL_LKF_ORPHAN,
 			    LOCK_ADOPTING);
 		wanted |= s->state == SERVICE_LOCKING || s->lock != LOCK_NONE;
 	}
-	if (wanted && runner.space.handle == NULL)
-		(void)cl_lockspace_join(runner.cl, SERVICE_SPACE, 0, &space_ops,
-		    NULL, &runner.space.handle);
-	if (!runner.space.purges && runner.space.handle != NULL && may_purge())
-		runner.space.purges =
-		    cl_lockspace_purge(runner.cl, SERVICE_SPACE, 0, on_purged,
-			NULL) == 0;
-	if (!wanted && runner.space.joined &&
-	    cl_lockspace_leave(runner.space.handle) == 0) {
-		runner.space.joined = false;
-		runner.space.leaves = true;
+	if (wanted && space->handle == NULL)
+		(void)cl_lockspace_join(runner.cl, name_space(space), 0,
+		    &space_ops, space, &space->handle);
+	if (!space->purges && space->handle != NULL && may_purge(space))
+		space->purges = cl_lockspace_purge(runner.cl, name_space(space),
+				    0, on_purged, space) == 0;
+	if (!wanted && space->joined &&
+	    cl_lockspace_leave(space->handle) == 0) {
+		space->joined = false;
+		space->leaves = true;
 	}
+}
+
+void
+lock_tend_spaces(void)
+{
+	for (size_t i = 0; i < NITEMS(runner.spaces); i++)
+		tend_space(&runner.spaces[i]);
 }
 
 struct question {
 	const struct conf_service *entry;
+	bool with_volumes;
 	bool blocked, awaits_fence, frozen;
 };
 
@@ -203,8 +245,8 @@ note_lockspace(void *arg, const struct cl_field *f, unsigned n)
 		if (strcmp(f->name, "state") == 0)
 			runs = strcmp(f->str, "running") == 0;
 		if (strcmp(f->name, "lockspace") == 0)
-			matters = strcmp(f->str, SERVICE_SPACE) == 0 ||
-			    (q->entry != NULL &&
+			matters = service_needs_space(q->entry, f->str) ||
+			    (q->with_volumes &&
 				conf_service_has_volume(q->entry, f->str));
 	}
 	q->blocked |= matters && !runs;
@@ -253,16 +295,30 @@ note_trouble(void *arg, const struct cl_field *f, unsigned n)
 	return true;
 }
 
-bool
-lock_is_blocked(const struct conf_service *entry)
+/* Returns true without an answer. */
+static bool
+has_blocked_space(struct question *q)
 {
-	struct question q = { .entry = entry };
-
 	/* The library keeps the events that arrive during the call. */
 	runner.wake_at = runner.now;
 	return !runner.view.quorate ||
-	    cl_show(runner.cl, "lockspaces", "", note_lockspace, &q) != 0 ||
-	    (entry != NULL && entry->nvolumes > 0 &&
+	    cl_show(runner.cl, "lockspaces", "", note_lockspace, q) != 0 ||
+	    q->blocked;
+}
+
+bool
+lock_bars_start(const struct conf_service *entry)
+{
+	return has_blocked_space(&(struct question){ .entry = entry });
+}
+
+bool
+lock_is_blocked(const struct conf_service *entry)
+{
+	struct question q = { .entry = entry, .with_volumes = true };
+
+	return has_blocked_space(&q) ||
+	    (entry->nvolumes > 0 &&
 		(cl_show(runner.cl, "fs", "", note_mount, &q) != 0 ||
 		    cl_show(runner.cl, "fs-troubles", "", note_trouble, &q) !=
 			0)) ||
@@ -290,9 +346,9 @@ lock_is_frozen(const struct conf_service *entry)
 }
 
 bool
-lock_awaits_fence(void)
+lock_awaits_fence(const struct conf_service *entry)
 {
-	struct question q = { .entry = NULL };
+	struct question q = { .entry = entry };
 
 	runner.wake_at = runner.now;
 	return cl_show(runner.cl, "lockspaces", "", note_lockspace, &q) != 0 ||

@@ -190,7 +190,7 @@ find_abort(const struct service *s, const struct service_report *target)
 		return "the source's disk does not answer; see: health";
 	if (m->phase != MOVE_QUEUED && runner.ticks && lock_is_frozen(s->entry))
 		return "a volume is frozen; repeat the command after its thaw";
-	if (runner.ticks && lock_awaits_fence())
+	if (runner.ticks && lock_awaits_fence(s->entry))
 		return "a lost node is not fenced yet; see: fence";
 	return runner_is_due(m->deadline) ? explain_timeout(s, target) : NULL;
 }
@@ -379,7 +379,7 @@ await_exclusive(struct service *s)
 	if (!lock_convert(s, CL_EX) || !runner_is_due(s->task_at))
 		return STEP_WAIT;
 	s->task_at = runner.now + POLL_US;
-	if (!runner.view.quorate || lock_awaits_fence()) /* runner.4 */
+	if (!runner.view.quorate || lock_awaits_fence(s->entry)) /* runner.4 */
 		return STEP_WAIT;
 	s->shares = false;
 	return STEP_START;

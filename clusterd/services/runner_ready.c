@@ -62,7 +62,7 @@ judge_run(struct service *s, bool ok, const char *why, const char *output)
 	r->judged = true;
 	r->failures = ok ? 0 : MIN(r->failures + 1, (unsigned)FAILURES_MAX);
 	r->leaves = r->failures == FAILURES_MAX && r->had_successor &&
-	    s->held && !lock_is_blocked(NULL);
+	    s->held && !lock_bars_start(s->entry);
 }
 
 void

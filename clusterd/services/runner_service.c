@@ -291,6 +291,10 @@ update_readiness(struct service *s)
 				       unmounted;
 	if (why == NULL && unexamined && !is_holder(s))
 		why = "it has not examined the guest yet";
+	if (s->guest.is_unsettled && why != s->unread) {
+		s->report.mounting |= why == NULL;
+		why = SERVICE_UNSETTLED;
+	}
 	(void)strlcpy(s->report.obstacle, why == NULL ? "" : why, SERVICE_TEXT);
 	s->report.reason = reason_find(TOPIC_SERVICE, s->report.obstacle);
 	s->report.serial = why == s->unread ? UINT64_MAX : s->wish.serial;
@@ -436,7 +440,7 @@ advance_spare(struct service *s, bool chosen)
 		lock_acquire(s);
 	else if (runner_is_due(s->lock_at)) {
 		s->lock_at = runner.now + RUNNER_TICK_US;
-		if (!lock_is_blocked(NULL)) /* runner.4 */
+		if (!lock_bars_start(s->entry)) /* runner.4 */
 			begin_start(s, "this node has its lock");
 	}
 }
@@ -815,6 +819,7 @@ service_advance(struct service *s)
 		service_find_place(runner.args.conf, s->entry, &s->shared,
 		    members, runner.view.nmembers, &place);
 		guard_advance(s, members);
+		failover_settle(s, &place);
 		service_expire_failure(&s->report, &place, &s->timers,
 		    runner.now);
 		chosen = service_is_chosen(self, &place, &s->timers, runner.now,

@@ -75,6 +75,8 @@ put_lines(struct wbuf *w, const struct conf_service *v, unsigned n,
 			put_word(w, " interface=", s->interface);
 		if (s->ordered)
 			put_word(w, " ordered=", "yes");
+		if (s->failover != FAILOVER_POWER)
+			put_word(w, " failover=", "reservation");
 		put_word(w, tail, "\n");
 	}
 }
@@ -116,6 +118,8 @@ parse_word(char *word, struct conf_service *s)
 		(void)strlcpy(s->interface, word, sizeof(s->interface));
 	else if (strcmp(key, "ordered") == 0)
 		s->ordered = true;
+	else if (strcmp(key, "failover") == 0)
+		s->failover = FAILOVER_RESERVATION;
 	else
 		return strcmp(key, "move") == 0;
 	return true;

@@ -22,11 +22,14 @@
  *                             generator, which runs before /var is mounted.
  *   STATE/service.NAME        The last wish: "1 SERIAL VERB NODE-ID", and a
  *                             second line with the numbers of its tail.
+ *   STATE/failover            "1", and a line with the name of each guest whose
+ *                             key failover has taken effect.
  *
  * A held file has one line of this form, and the record one for each service:
  *
  *   1 NAME STOP-TIMEOUT-US [unit=UNIT | volume=NAME | address=ADDRESS] ...
- *       [interface=NAME] [ordered=yes] [move=PHASE,PEER-ID,SERIAL,DEADLINE-US]
+ *       [interface=NAME] [ordered=yes] [failover=reservation]
+ *       [move=PHASE,PEER-ID,SERIAL,DEADLINE-US]
  */
 
 #ifndef SERVICE_FILES_H

@@ -79,7 +79,10 @@ guest_examine(const struct conf *c, const struct conf_service *s,
     uint64_t *mib)
 {
 	static const char *const roles[] = { "stopped", "spare", "holder" };
-	const char *words[WORDS_MAX] = { "test", s->name, roles[role] };
+	const char *words[WORDS_MAX] = { s->failover == FAILOVER_POWER ?
+		    "test" :
+		    "test-failover",
+		s->name, roles[role] };
 	enum guest_status status;
 	char *doubt;
 

@@ -18,14 +18,10 @@
 #define PAUSE_MIN_US 5000
 #define PAUSE_MAX_US 500000
 
-enum {
-	GROUP_LEN = 512
-};
-
 struct release {
 	const struct conf_service *service;
 	/* A unit that started before its guard is outside the slice. */
-	char groups[CONF_UNITS_MAX][GROUP_LEN];
+	char groups[CONF_UNITS_MAX][SERVICE_GROUP_LEN];
 	uint32_t scripts; /* a bit for each unit that only ExecStop= ends */
 	uint32_t busy;	  /* those whose ExecStop= is running */
 	bool killed, failed;
@@ -34,7 +30,7 @@ struct release {
 
 /* Finds systemd's own part of the unified hierarchy, if it has cgroup.kill. */
 static bool
-find_root(char root[GROUP_LEN])
+find_root(char root[SERVICE_GROUP_LEN])
 {
 	char text[2048] = "\n", path[PATH_MAX], *p, *end;
 
@@ -43,7 +39,7 @@ find_root(char root[GROUP_LEN])
 	    (end = strstr(p, INIT_SCOPE "\n")) == NULL)
 		return false;
 	*end = '\0';
-	(void)strlcpy(root, p + 4, GROUP_LEN);
+	(void)strlcpy(root, p + 4, SERVICE_GROUP_LEN);
 	(void)snprintf(path, sizeof(path),
 	    CGROUPS "%s" INIT_SCOPE "/cgroup.kill", root);
 	return access(path, F_OK) == 0;
@@ -52,7 +48,7 @@ find_root(char root[GROUP_LEN])
 const char *
 service_check_machine(const char *rundir)
 {
-	char root[GROUP_LEN];
+	char root[SERVICE_GROUP_LEN];
 
 	if (access("/run/systemd/system", F_OK) == -1)
 		return "the machine does not run systemd: name other nodes in "
@@ -67,15 +63,27 @@ service_check_machine(const char *rundir)
 }
 
 /* systemd forgets the group of a stopped slice, even if processes remain. */
-static bool
-find_slice(const struct conf_service *s, char group[GROUP_LEN])
+bool
+service_find_slice(const struct conf_service *s, char group[SERVICE_GROUP_LEN])
 {
 	char name[SERVICE_NAME_LEN];
 
 	units_name_slice(s->name, name);
 	return find_root(group) &&
-	    strlcat(group, "/clusterd.slice/", GROUP_LEN) < GROUP_LEN &&
-	    strlcat(group, name, GROUP_LEN) < GROUP_LEN;
+	    strlcat(group, "/clusterd.slice/", SERVICE_GROUP_LEN) <
+	    SERVICE_GROUP_LEN &&
+	    strlcat(group, name, SERVICE_GROUP_LEN) < SERVICE_GROUP_LEN;
+}
+
+bool
+service_write_group(const char *path, const char *value)
+{
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+	const bool ok = fd != -1 && write(fd, value, strlen(value)) > 0;
+
+	if (fd != -1)
+		close(fd);
+	return ok;
 }
 
 /* Returns whether the group had a process. */
@@ -84,31 +92,26 @@ kill_group(const char *group)
 {
 	const bool populated = !units_is_group_empty(group);
 	char path[PATH_MAX];
-	int fd;
 
 	(void)snprintf(path, sizeof(path), CGROUPS "%s/cgroup.kill", group);
-	if ((fd = open(path, O_WRONLY | O_CLOEXEC)) == -1)
-		return false;
-	(void)!write(fd, "1", 1);
-	close(fd);
-	return populated;
+	return service_write_group(path, "1") && populated;
 }
 
 bool
 service_has_processes(const struct conf_service *s)
 {
-	char group[GROUP_LEN];
+	char group[SERVICE_GROUP_LEN];
 
-	return !find_slice(s, group) || !units_is_group_empty(group);
+	return !service_find_slice(s, group) || !units_is_group_empty(group);
 }
 
 uint64_t
 service_get_cpu_time(const struct conf_service *s)
 {
 	static const char key[] = "usage_usec ";
-	char group[GROUP_LEN] = "", path[PATH_MAX], text[64];
+	char group[SERVICE_GROUP_LEN] = "", path[PATH_MAX], text[64];
 
-	(void)find_slice(s, group);
+	(void)service_find_slice(s, group);
 	(void)snprintf(path, sizeof(path), CGROUPS "%s/cpu.stat", group);
 	(void)small_file_text(path, text, sizeof(text));
 	return strncmp(text, key, strlen(key)) == 0 ?
@@ -119,10 +122,10 @@ service_get_cpu_time(const struct conf_service *s)
 static void
 kill_processes(struct release *r)
 {
-	char group[GROUP_LEN];
+	char group[SERVICE_GROUP_LEN];
 
 	/* service_release.3: systemd may ignore the death of such a script. */
-	if (r->busy == 0 && find_slice(r->service, group))
+	if (r->busy == 0 && service_find_slice(r->service, group))
 		r->killed |= kill_group(group);
 	for (unsigned i = 0; i < r->service->nunits; i++)
 		if (r->groups[i][0] != '\0' && (r->busy >> i & 1) == 0)
@@ -150,7 +153,7 @@ have_units_stopped(struct release *r)
 
 		if (known && strlen(unit_get("ControlGroup")) > 1)
 			(void)strlcpy(r->groups[i], unit_get("ControlGroup"),
-			    GROUP_LEN);
+			    SERVICE_GROUP_LEN);
 		if (known &&
 		    (unit_is("Type", "oneshot") ||
 			(unit_is("RemainAfterExit", "yes") &&
@@ -181,9 +184,9 @@ have_units_stopped(struct release *r)
 static void
 kill_copy(const struct conf_service *s)
 {
-	char group[GROUP_LEN];
+	char group[SERVICE_GROUP_LEN];
 
-	if (conf_service_is_guest(s) && find_slice(s, group))
+	if (conf_service_is_guest(s) && service_find_slice(s, group))
 		(void)kill_group(group);
 }
 

@@ -24,12 +24,19 @@
 /* A release that takes so much longer than stop_timeout is stuck. */
 #define RELEASE_LATE_US	UINT64_C(5000000)
 
+#define SERVICE_GROUP_LEN 512
+
 /* Is told what remains, whenever that changes. */
 typedef void (*release_progress_fn)(const char *service, const char *remains,
 	    enum stop_outcome);
 
 /* NULL, or the reason why this machine cannot run services. */
 const char *service_check_machine(const char *rundir);
+/* Gets the path of its slice, below CGROUPS. */
+bool	 service_find_slice(const struct conf_service *,
+	    char group[SERVICE_GROUP_LEN]);
+/* Writes a file of a control group. */
+bool	 service_write_group(const char *path, const char *value);
 /* Is any process left in the slice?  An error counts as true. */
 bool	 service_has_processes(const struct conf_service *);
 /* Of its slice, in microseconds; 0 if unknown. */

@@ -83,7 +83,7 @@ judge_removal(const struct conf_service *s, const struct conf *now,
 	if (!service_read_wish(statedir, s->name, &wish) ||
 	    wish.verb != WISH_STOP || (has_units && is_held(s->name))) {
 		SAY(text,
-		    "a removal, or another unit, address or interface, needs a stop: first "
+		    "a removal, or another unit, address, interface or failover, needs a stop: first "
 		    "type  service %s stop",
 		    s->name);
 		return;
@@ -253,7 +253,8 @@ judge_entry(const struct conf_service *s, const struct conf *old,
 		collect_warnings(s, &p, warning);
 	}
 	if (may_run && machine == NULL && conf_service_is_guest(s) &&
-	    (was == NULL || !has_same_paths(was, s)))
+	    (was == NULL || !has_same_paths(was, s) ||
+		s->failover > was->failover))
 		judge_guest(now, s, p.obstacle);
 	net_survey(now, s, &net);
 	if (may_run && machine != NULL)

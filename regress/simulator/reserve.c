@@ -100,6 +100,7 @@ reserve_draw(struct sim *s, struct conf *c)
 			.device = "/dev/disk/by-id/vol",
 			.mount = "/vol" };
 		alone &= s->watchdogs == NULL;
+		guests_draw(s, c);
 	} else
 		strlcpy(d->agent, "fence_scsi", sizeof(d->agent));
 	d->at_once = 1;

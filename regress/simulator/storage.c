@@ -72,6 +72,7 @@ storage_cut(struct sim *s, unsigned node)
 	if (!world_is(s, WORLD_STORAGE))
 		return;
 	sim_trace(s, "n%u has lost its key", s->nodes[node].id);
+	guests_cut(s, node);
 	if (!reserve_misses_mount(s, node)) {
 		client_kill(s, node, 0);
 		locks_forget(s, &s->nodes[node].clients[0]);

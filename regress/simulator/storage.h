@@ -23,6 +23,14 @@ bool	 forget_is_on(const struct sim *);
 /* The node's machine has lost power. */
 void	 forget_end_session(struct sim *, unsigned node);
 
+/* guests.c */
+void	 guests_draw(const struct sim *, struct conf *);
+/* The second lockspace of the run. */
+const char *guests_name_space(const struct sim *);
+void	 guests_cut(struct sim *, unsigned node);
+/* After each step. */
+void	 guests_check(struct sim *, unsigned node);
+
 /* reserve.c: new logins, and the nodes that start over. */
 bool	 reserve_has_logins(const struct sim *);
 /* The node closes a client. */

@@ -121,6 +121,8 @@ static const struct {
 	[WORLD_REGISTER] = { "register", false },
 	/* With "driver" and "storage": the array often forgets (forget.c). */
 	[WORLD_FORGET] = { "forget", false },
+	/* With "driver" and "storage": the programs are guests (guests.c). */
+	[WORLD_GUESTS] = { "guests", false },
 };
 
 const char *
@@ -214,6 +216,8 @@ worlds_draw(struct sim *s)
 	if (world_is(s, WORLD_STORAGE)) {
 		s->with_mounts = true;
 		s->worlds |= UINT64_C(1) << WORLD_TWOSPACES;
+		if (world_is(s, WORLD_DRIVER) && s->seed % 5 == 4 && !s->mixed)
+			s->worlds |= UINT64_C(1) << WORLD_GUESTS;
 	}
 	for (w = 0; w < WORLDS; w++) {
 		sim_generator(s, 12, 1, w, &s->wrng[w]);

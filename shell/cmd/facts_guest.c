@@ -13,6 +13,7 @@
  *   needs, reads      a path that must exist; one that qemu must read
  *   medium            the same for a CD-ROM, which is left out if it is missing
  *   exposed           a file that breaks facts_guest.4, if libvirt labels it
+ *   passed            the kind of a device of the host that the guest drives
  *   interface, network, port
  *
  * --guest-spare examines no image on the MOUNTs (guest_ready.1).  --guest-live
@@ -351,6 +352,25 @@ note_firmware(struct guest *g, const char **attributes)
 		    g->file);
 }
 
+static void
+note_passed(const struct guest *g, const char **attributes)
+{
+	const char *type = get_attribute(attributes, "type");
+	const char *value = get_attribute(attributes, "value");
+
+	if (is_at(g, DEVICES "hostdev") ||
+	    (is_at(g, DEVICES "interface") &&
+		(strcmp(type, "hostdev") == 0 || strcmp(type, "vdpa") == 0)))
+		print_fact(g, "passed", g->place + strlen(DEVICES));
+	if (is_at(g, DEVICES "disk") &&
+	    has_attribute(attributes, "device", "lun"))
+		print_fact(g, "passed", "lun");
+	if (is_at(g, "/domain/*commandline/*arg") &&
+	    (strstr(value, "vfio-") != NULL ||
+		strstr(value, "usb-host") != NULL))
+		print_fact(g, "passed", "commandline");
+}
+
 /* Returns the MiB of a unit such as "k", "MB" or "GiB". */
 static double
 parse_unit(const char *unit)
@@ -483,6 +503,7 @@ start_element(void *arg, const char *name, const char **attributes)
 	g->text[0] = '\0';
 	note_storage(g, attributes);
 	note_needs(g, attributes);
+	note_passed(g, attributes);
 	if (!g->is_live)
 		note_firmware(g, attributes);
 	if (is_at(g, "/domain/seclabel"))

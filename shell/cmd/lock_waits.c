@@ -138,7 +138,7 @@ print_lock_line(const struct survey *s, const struct lock *l, bool waiter,
 		holds ? "holds" :
 			"is ahead in the queue for",
 	    what, since);
-	if (l->orphan && strcmp(l->space, SERVICE_SPACE) != 0)
+	if (l->orphan && !service_is_space(l->space))
 		text_line(s->out, "    to free it, on %s: purge %s %llu",
 		    l->site->name, l->space, (unsigned long long)l->pid);
 	if (l->open_in[0] != '\0')

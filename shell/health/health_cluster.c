@@ -801,7 +801,7 @@ lockspace_orphans(struct health *h)
 
 	for (unsigned i = 0; row_at(h, A_LOCKSPACES, i, &r); i++)
 		if (num(&r, "orphans") > 0 &&
-		    !is(&r, "lockspace", SERVICE_SPACE))
+		    !service_is_space(str(&r, "lockspace")))
 			health_report(h, str(&r, "lockspace"), 0,
 			    "explain LOCKSPACE_ORPHANS",
 			    "lockspace %s has %llu orphan%s on this node: "

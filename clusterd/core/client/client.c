@@ -320,7 +320,7 @@ disturbs_services(const struct client *c, const struct event *ev)
 	rbuf_init(&r, ev->data, ev->len);
 	(void)rbuf_take(&r, 4 + joins);
 	rbuf_str(&r, name, sizeof(name));
-	return !r.err && strcmp(name, SERVICE_SPACE) == 0;
+	return !r.err && service_is_space(name);
 }
 
 /* RIGHT_JOBS covers only a plain join of the jobs' lockspace. */
@@ -408,7 +408,7 @@ request(struct client_layer *cl, struct client *c, const struct event *ev,
 	}
 	if (disturbs_services(c, ev)) {
 		bus_client_refuse(bus, &q, EPERM,
-		    "the lockspace " SERVICE_SPACE " is reserved for the "
+		    "this lockspace is reserved for the "
 		    "services of cluster.yaml; see: service");
 		return;
 	}

@@ -62,6 +62,8 @@
  *		ends only the losses of its mounts.  Another NOTE_FENCED follows.
  *	U10	A mount on a disk that a storage fence provably misses counts as
  *		a program in U6, U8 and U9 (lspace_cover.c).
+ *	U11	With FEATURE_0_6 and driver: reservation, each join of GUEST_SPACE
+ *		counts as a mount in U6, U8 and U9 (node_guests.c).
  *
  * Invariants, tested by lspace_check():
  *	L1	Epochs never fall, and no lockspace has one above last_epoch.
@@ -83,6 +85,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "config/service_keys.h"
 #include "core/common/version.h"
 #include "ipc/proto.h"
 #include "lspace_int.h"
@@ -487,11 +490,12 @@ free_slot(const struct space *sp)
 
 /* Kept in the order of nodes, which every walk relies on. */
 static void
-part_add(struct space *sp, uint16_t node, uint64_t inc)
+part_add(struct space *sp, uint16_t node, uint64_t inc, bool mount)
 {
 	struct part p = { .who = { .node = node, .inc = inc }, .refs = 1 };
 	unsigned i;
 
+	p.mount = mount;
 	p.who.slot = free_slot(sp);
 	for (i = sp->nparts; i > 0 && sp->parts[i - 1].who.node > node; i--)
 		sp->parts[i] = sp->parts[i - 1];
@@ -566,6 +570,7 @@ on_join(struct lspace *l, const struct note *n, const struct ls_order *o,
 {
 	struct space *sp = space_named(l, o->name);
 	bool ours = n->node == l->self && n->inc == l->inc;
+	bool mount = l->frees_guests && strcmp(o->name, GUEST_SPACE) == 0;
 	char why[160];
 	struct part *p;
 	int error;
@@ -588,11 +593,11 @@ on_join(struct lspace *l, const struct note *n, const struct ls_order *o,
 	if (p != NULL) {
 		p->refs++;
 		/* Programs may have to wait where mounts went on (U8). */
-		if (p->mount && l->nsuspects > 0)
+		if (p->mount && !mount && l->nsuspects > 0)
 			space_recover(l, sp, false, "a program joined", b);
-		p->mount = false;
+		p->mount &= mount; /* U11 */
 	} else {
-		part_add(sp, n->node, n->inc);
+		part_add(sp, n->node, n->inc, mount);
 		snprintf(why, sizeof(why), "%s joined", bus_name(b, n->node));
 		space_recover(l, sp, false, why, b);
 	}
@@ -733,7 +738,7 @@ on_stage_done(struct lspace *l, const struct note *n, struct bus *b)
 	};
 
 	if (l->key_doubted && sp != NULL && o.stage == LSS_DIR &&
-	    (lspace_has_mount(l, sp) ||
+	    (lspace_has_mount(l, sp) || strcmp(sp->name, GUEST_SPACE) == 0 ||
 		strncmp(sp->name, KERNEL_SPACE, strlen(KERNEL_SPACE)) == 0))
 		sp->withheld = o.epoch;
 	else

@@ -87,6 +87,8 @@ void	 lspace_release_all(struct lspace *, struct bus *);
 bool	 lspace_used_by(const struct lspace *, uint16_t node, uint64_t inc);
 /* Is a program or mount of this node in one?  It does nothing while it waits. */
 bool	 lspace_holds(const struct lspace *);
+/* Is this node a member of the lockspace? */
+bool	 lspace_is_joined(const struct lspace *, const char *name);
 /* A lockspace in which programs of this lost incarnation may rely on locks, if its
    machine goes on; NULL: it was in those of mounts only, if any. (fencing) */
 const char *lspace_relied_on(const struct lspace *, uint16_t node,

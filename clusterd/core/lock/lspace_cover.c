@@ -26,6 +26,7 @@
 
 #include "config/conf_reservation.h"
 #include "config/conf_storage.h"
+#include "config/service_keys.h"
 #include "ipc/proto.h"
 #include "lspace_int.h"
 
@@ -62,6 +63,7 @@ static bool
 is_unlisted_loss(const struct lspace *l, const struct space *sp, unsigned i)
 {
 	return sp->lost[i].mount && !sp->lost[i].fenced &&
+	    strcmp(sp->name, GUEST_SPACE) != 0 && /* U11 */
 	    is_unlisted(l, sp->name, sp->lost[i].who.node);
 }
 

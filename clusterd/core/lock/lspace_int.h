@@ -124,6 +124,7 @@ struct lspace {
 	bool		 runs_jobs;	/* ... or FEATURE_FAILOVER */
 	bool		 knows_cut;	/* all have FEATURE_CUT */
 	bool		 may_expose;	/* all know LO_EXPOSED */
+	bool		 frees_guests;	/* U11 */
 	bool		 tied;		/* view_tied() */
 	uint32_t	 last_lsid;
 	uint64_t	 last_epoch;

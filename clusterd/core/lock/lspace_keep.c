@@ -174,10 +174,14 @@ lspace_count_needed(const struct lspace *l)
 {
 	const struct conf *c = l->conf;
 	unsigned n = l->nspaces;
+	bool has_guests = false;
 
 	for (const struct conf_fs *fs = c->fs; fs < c->fs + c->nfs; fs++)
 		if (space_named(l, fs->name) == NULL)
 			n += fs->driver == SIDE_KERNEL ? 2 : 1;
+	for (unsigned i = 0; i < c->nservices; i++)
+		has_guests |= c->services[i].failover != FAILOVER_POWER;
+	n += has_guests && space_named(l, GUEST_SPACE) == NULL;
 	return n + (c->nservices > 0 && space_named(l, SERVICE_SPACE) == NULL);
 }
 
@@ -191,7 +195,7 @@ keep_admit(const struct lspace *l, const struct space *sp,
 		volume += strlen(KERNEL_SPACE);
 	if (sp->generation > 1 || sp->stage == LSS_RUN || a->pid != 0 ||
 	    conf_fs_byname(l->conf, volume) != NULL ||
-	    (l->conf->nservices > 0 && strcmp(volume, SERVICE_SPACE) == 0) ||
+	    (l->conf->nservices > 0 && service_is_space(volume)) ||
 	    lspace_count_needed(l) <= LS_MAX)
 		return rights_check(sp, a, why, size);
 	(void)snprintf(why, size, /* lspace_keep.5 */

@@ -44,6 +44,14 @@ lspace_holds(const struct lspace *l)
 }
 
 bool
+lspace_is_joined(const struct lspace *l, const char *name)
+{
+	struct space *sp = space_named(l, name);
+
+	return sp != NULL && space_self(l, sp) != NULL;
+}
+
+bool
 lspace_is_idle(const struct lspace *l)
 {
 	const struct attach *a;

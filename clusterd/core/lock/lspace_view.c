@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "config/conf_reservation.h"
 #include "ipc/proto.h"
 #include "lspace_int.h"
 #include "core/common/names.h"
@@ -242,6 +243,8 @@ lspace_view(struct lspace *l, const struct view *v, struct bus *b)
 	l->runs_jobs =
 	    l->may_run_early && (v->features & FEATURE_FAILOVER) != 0;
 	l->knows_cut = (v->features & FEATURE_CUT) != 0;
+	l->frees_guests = (v->features & FEATURE_0_6) != 0 &&
+	    conf_reservation(l->conf) != NULL;
 	l->tied = view_tied(v);
 	/* A fresh one waits for the snapshot, which has all of this. */
 	if (me == NULL || me->fresh)

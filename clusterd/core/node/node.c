@@ -264,6 +264,7 @@ timer(struct node *n)
 	unfence_timer(n->unfence, &n->bus);
 	node_proof_timer(n);
 	node_key_timer(n);
+	node_guests_timer(n);
 	node_repair_timer(n);
 	conf_commit_timer(n->conf_commit, &n->bus);
 	plock_timer(n->plock, &n->bus);
@@ -463,6 +464,7 @@ next_deadline(const struct node *n)
 	d = MIN(d, unfence_deadline(n->unfence));
 	d = MIN(d, node_proof_deadline(n));
 	d = MIN(d, node_key_deadline(n));
+	d = MIN(d, node_guests_deadline(n));
 	d = MIN(d, node_repair_deadline(n));
 	d = MIN(d, conf_commit_deadline(n->conf_commit));
 	d = MIN(d, removal_deadline(n->removal));
@@ -504,6 +506,7 @@ node_step(struct node *n, const struct event *ev, struct actions *out)
 	else
 		finish(n);
 	ASSERT(n->bus.n == 0); /* N3 */
+	node_guests_renew(n);
 	/* A deadline in the past means at once. */
 	n->next = next_deadline(n);
 	n->due = MAX(n->next, n->now);

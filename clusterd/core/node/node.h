@@ -11,6 +11,7 @@
 
 #include "config/conf.h"
 #include "ipc/watchdog_rules.h"
+#include "ipc/guest_lease.h"
 #include "ipc/keyring.h"
 #include "core/common/event.h"
 #include "core/view/vote.h"
@@ -105,6 +106,8 @@ uint64_t node_lease(const struct node *);
 /* What lets its parent feed the watchdog; by the node's own clock.  False: there is
    none. */
 bool	 node_keepalives(const struct node *, struct keepalives *);
+/* False without driver: reservation, or without services. */
+bool	 node_get_guest_lease(const struct node *, struct guest_lease *);
 /* The newest life of a node that counts as reset by its watchdog; 0: none. */
 uint64_t node_knows_reset(const struct node *, uint16_t node);
 /* Would it fill in the same, but for that?  Cheap: a view is known by its epoch and leader. */

@@ -363,6 +363,21 @@ has_guest(const struct conf *c, char *why, size_t size)
 	return false;
 }
 
+static bool
+has_failover(const struct conf *c, char *why, size_t size)
+{
+	for (unsigned i = 0; i < c->nservices; i++) {
+		if (c->services[i].failover == FAILOVER_POWER)
+			continue;
+		(void)snprintf(why, size,
+		    "services.%s: failover needs clusterd 0.6.0, and a member "
+		    "runs an older version: upgrade all nodes first",
+		    c->services[i].name);
+		return true;
+	}
+	return false;
+}
+
 bool
 node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -378,6 +393,9 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 		return false;
 	if (v != NULL && (v->features & FEATURE_0_5) == 0 &&
 	    (has_new_device_key(now, why, size) || has_guest(now, why, size)))
+		return false;
+	if (v != NULL && (v->features & FEATURE_0_6) == 0 &&
+	    has_failover(now, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&

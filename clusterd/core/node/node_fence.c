@@ -245,6 +245,8 @@ node_fence_event(struct node *n, const struct event *ev)
 		fencing_loaded(n->fencing, ev->data, ev->len, &n->bus);
 		return;
 	}
+	if (node_guests_finish(n, ev))
+		return;
 	names_told(ev, text, sizeof(text));
 	if (ev->type == EV_FENCE_DONE)
 		fencing_done(n->fencing, ev->req, ev->ok, ev->proof, text,

@@ -121,6 +121,15 @@ struct key_repair {
 	char		 why[256];	/* the last failure in the log */
 };
 
+/* node_guests.c.  Times are in microseconds. */
+struct guest_keys {
+	uint64_t	 safe_until;	/* node_guests.1 */
+	uint64_t	 keyed_at;	/* start of the last good query */
+	uint64_t	 asked_at;
+	uint32_t	 req;		/* 0: no query runs */
+	uint16_t	 last;
+};
+
 struct node {
 	struct conf		*conf;		/* ours: it may change */
 	struct node_timers	 timers;
@@ -155,6 +164,7 @@ struct node {
 	struct unfence		*unfence;
 	struct access_proof	 proof;
 	struct key_watch	 key;
+	struct guest_keys	 guests;
 	struct key_repair	 repair;
 	struct victim_links	*victim_links;	/* node_fence.c */
 	struct lspace		*lspace;
@@ -254,6 +264,12 @@ uint16_t node_repair_find_unknown(const struct node *);
 /* These read and write the state file's bit (node_repair.6). */
 void	 node_repair_recall(struct node *);
 void	 node_repair_store(const struct node *, struct member_stored *);
+/* node_guests.c: at the end of each step. */
+void	 node_guests_renew(struct node *);
+/* False if the request was another module's. */
+bool	 node_guests_finish(struct node *, const struct event *);
+void	 node_guests_timer(struct node *);
+uint64_t node_guests_deadline(const struct node *);
 /* node_gateway.c: EV_GATEWAY */
 void	 node_gateway_event(struct node *, const struct event *);
 /* node_alerts.c: EV_ALERTS */

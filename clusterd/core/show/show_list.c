@@ -186,7 +186,7 @@ show_persistent(struct show *s)
 	if (!lspace_info(s->nd->lspace, (unsigned)s->at++, &s->ls))
 		return false;
 	orphan_count(s->nd->dlm, s->ls.lsid, &c);
-	if (c.binding > 0 && strcmp(s->ls.name, SERVICE_SPACE) != 0)
+	if (c.binding > 0 && !service_is_space(s->ls.name))
 		ROW(s,
 		    {
 			{ "lockspace", STR(s->ls.name) },

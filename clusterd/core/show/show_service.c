@@ -71,7 +71,7 @@ survey_next(struct show *s, struct survey *v)
 	}
 	service_find_place(c, v->entry, &v->wish, v->members, v->n, &v->place);
 	for (unsigned i = 0; lspace_info(s->nd->lspace, i, &s->ls); i++)
-		if (strcmp(s->ls.name, SERVICE_SPACE) == 0) {
+		if (v->lost == 0 && service_needs_space(v->entry, s->ls.name)) {
 			v->lost = s->ls.waits_for;
 			v->cut = s->ls.cut;
 		}
@@ -353,6 +353,8 @@ explain_absence(const struct show *s, const struct survey *v, char why[LONG])
 		(void)snprintf(why, LONG,
 		    "%s has not reported on it yet; see the log there",
 		    show_name(s->nd, p->silent->node));
+	else if (p->unsettled != NULL)
+		(void)strlcpy(why, SERVICE_UNSETTLED, LONG);
 	else if (p->best != NULL && v->lost != 0)
 		(void)snprintf(why, LONG,
 		    "no service starts until %s is known to be off; see: fence",
@@ -557,6 +559,8 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 		return;
 	if ((v->place.holder->report.guest & GUEST_IS_FLAWED) != 0)
 		(void)strlcpy(text, v->place.holder->report.obstacle, LONG);
+	else if (v->place.unsettled != NULL)
+		(void)strlcpy(text, SERVICE_UNSETTLED, LONG);
 	else if (v->place.best == NULL && find_member(v, will_retry) == NULL &&
 	    find_member(v, is_vacating) == NULL) {
 		find_obstacle(s, v, text);
@@ -568,12 +572,14 @@ explain_risk(const struct show *s, const struct survey *v, char text[LONG])
 		    "only an operator can fence %s; add a fence device: see "
 		    "clusterd-fencing(7)",
 		    n->name);
-	else if (show_fence_frees(s->nd, n) != FREES_ALL)
+	else if (!conf_service_fails_over(c, v->entry,
+		     show_fence_frees(s->nd, n)))
 		(void)snprintf(text, LONG, "the fence of %s %s; %s", n->name,
 		    show_fence_frees(s->nd, n) == FREES_NOTHING ?
 			"fails if that node is dead" :
 			"stops no process and no address",
-		    conf_advise_level(c->quorum.two_node));
+		    conf_service_advise_failover(c, v->entry,
+			show_fence_frees(s->nd, n)));
 }
 
 bool

@@ -249,6 +249,17 @@ lease_until(const struct lease *l)
 	return l->told ? l->until : 0;
 }
 
+uint64_t
+lease_get_exclusive_end(const struct lease *l)
+{
+	uint64_t end = lease_until(l);
+
+	for (unsigned i = 0; view_forks(&l->view) && i < l->view.n; i++)
+		if (l->view.members[i].node != l->self)
+			end = MIN(end, word_ends(l, &l->view.members[i]));
+	return end;
+}
+
 const struct link_view *
 lease_vouches(const struct lease *l)
 {

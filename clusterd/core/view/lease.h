@@ -52,6 +52,8 @@ void	 lease_renew(struct lease *, struct bus *);
 bool	 lease_held(const struct lease *);
 /* Until then by our clock; 0: not held; UINT64_MAX: it needs nobody. */
 uint64_t lease_until(const struct lease *);
+/* The same, but a view that forks needs the promise of each member. */
+uint64_t lease_get_exclusive_end(const struct lease *);
 /* The view that our beats vouch for; NULL: none. */
 const struct link_view *lease_vouches(const struct lease *);
 /* Is an answer from the others wanted at once? */

@@ -13,3 +13,4 @@ services:
   d: {guest: /srv/data/d.xml, volumes: [data], address: 10.0.0.50/24}
   e: {unit: clusterd-guest@e}
   f: {unit: db, migrate_timeout: 1m}
+  g: {unit: web, failover: reservation}

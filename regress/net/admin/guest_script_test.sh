@@ -543,11 +543,49 @@ evidence_body() {
 	echo 'echo error: locked; false' >on.resume
 	set_phase aborting 2
 	atf_check -s exit:10 "$GUEST" abort web-1 2
+	# The next attempt fails before it has begun a job.
+	set_phase sending 3
+	atf_check timeout 60 sh -c 'until grep -c domstate calls | grep -qvx "[012]"; do sleep 0.1; done'
+	set_phase failed 3
 	rm on.resume
 	atf_check timeout 60 sh -c 'until grep -q running state; do sleep 0.1; done'
 }
 
+atf_test_case failover
+failover_body() {
+	prepare
+	echo 'echo Active: yes' >on.net-info
+	echo "[ \$3 != pool ] || echo \"<forward mode='hostdev'>\"" >on.net-dumpxml
+	echo '1 web-1 90 failover=reservation' >$FILES.held
+	while IFS='|' read -r devices elements; do
+		write_xml "$devices" "$elements"
+		atf_check "$GUEST" ready web-1 "$XML" "$VOLUME"
+		atf_check -s exit:14 -e match:passed-through \
+		    "$GUEST" test-failover web-1 spare "$XML" "$VOLUME"
+	done <<-EOF
+	<hostdev type='pci'/>
+	<interface type='hostdev'/>
+	<interface type='network'><source network='pool'/></interface>
+	<disk type='block' device='lun'><readonly/></disk>
+	|<q:commandline><q:arg value='vfio-pci,host=1:0.0'/></q:commandline>
+	EOF
+	atf_check -s exit:1 -e match:passed-through "$GUEST" start web-1
+	write_xml "<interface type='network'><source network='default'/></interface>"
+	scope=/sys/fs/cgroup$(cut -d : -f 3 /proc/$MAINPID/cgroup)
+	mkdir -p "$scope"
+	sleep 600 &
+	echo $! >/run/clusterd/clusterd.pid
+	atf_check "$GUEST" start web-1
+	echo 1 >"$scope/cgroup.freeze"
+	atf_check -s exit:16 -e match:'not to be fenced' "$GUEST" watch web-1 blocked
+	atf_check test ! -e "$scope/cgroup.kill"
+	kill $!
+	wait
+	atf_check timeout 60 sh -c "until test -s '$scope/cgroup.kill'; do sleep 0.1; done"
+}
+
 atf_init_test_cases() {
+	atf_add_test_case failover
 	atf_add_test_case record
 	atf_add_test_case needs
 	atf_add_test_case labels

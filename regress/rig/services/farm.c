@@ -384,7 +384,10 @@ void
 farm_power_off(struct machine *m)
 {
 	m->on = m->isolated = false;
-	m->fence_at = farm.now + 2 * SECOND;
+	if (!farm.reserves)
+		m->fence_at = farm.now + 2 * SECOND;
+	else if (m->preempt_at == 0)
+		m->preempt_at = farm.now;
 	lose_member(m);
 	systemd_boot(m);
 	for (unsigned i = 0; i < SERVICES; i++)
@@ -400,6 +403,10 @@ void
 farm_boot(struct machine *m)
 {
 	m->on = m->member = true;
+	m->isolated &= !farm.reserves;
+	m->is_cut = false;
+	m->preempt_at = 0;
+	m->freezer = (struct freezer){ .is_paused = false };
 	m->incarnation++;
 	m->spawn_at = farm.now;
 	cluster_change_view();
@@ -487,6 +494,8 @@ farm_check_copies(void)
 		{
 			if (!farm_has_work(m, i) && !m->addresses[i])
 				continue;
+			if (array_has_freed(m, i))
+				continue;
 			if (++copies > 1 || !m->locks[i].persistent)
 				farm_fail("service %u is on node %d %s", i,
 				    (int)(m - farm.machines + 1),
@@ -546,10 +555,11 @@ farm_end(void)
 static uint64_t
 advance_machine(struct machine *m)
 {
+	const uint64_t array = array_advance(m);
 	const uint64_t copy = libvirt_advance(m);
 	uint64_t next = systemd_advance(m);
 
-	next = MIN(next, copy);
+	next = MIN(next, MIN(copy, array));
 	if (m->spawn_at != 0 && m->spawn_at <= farm.now) {
 		m->spawn_at = 0;
 		(void)start_process(m, run_runner);
@@ -597,25 +607,43 @@ farm_run(uint64_t us)
 		farm_end();
 }
 
-void
-farm_begin(const char *services)
+static void
+parse_services(const char *services)
 {
 	static struct conf_errors errors;
-	char text[2048];
+	char text[4096];
 
 	(void)snprintf(text, sizeof(text),
 	    "cluster: demo\nnodes:\n"
 	    "  alpha: {id: 1, links: [10.0.0.1]}\n"
 	    "  beta: {id: 2, links: [10.0.0.2]}\n"
 	    "  gamma: {id: 3, links: [10.0.0.3]}\n"
-	    "fencing:\n  devices:\n"
-	    "    pdu: {agent: fence_apc, targets: {alpha: {port: 1}, beta: {port: 2}, gamma: {port: 3}}}\n"
+	    "fencing:\n  devices: {pdu: {%s}}\n"
 	    "  levels: {alpha: [[pdu]], beta: [[pdu]], gamma: [[pdu]]}\n"
-	    "filesystems: {data: {device: /dev/sdb, mount: /srv/data, auto: true}}\n"
+	    "filesystems: {data: {device: /dev/sdb, mount: /srv/data, auto: true},\n"
+	    "  logs: {device: /dev/sdc, mount: /srv/logs, auto: true}}\n"
 	    "services: {%s}\n",
+	    farm.reserves ?
+		"driver: reservation, targets: {alpha: {}, beta: {}, gamma: {}}" :
+		"agent: fence_apc, targets: {alpha: {port: 1}, beta: {port: 2}, gamma: {port: 3}}",
 	    services);
 	farm.conf = conf_parse(text, strlen(text), &errors);
 	ATF_REQUIRE_MSG(farm.conf != NULL, "%s", errors.e[0].text);
+}
+
+void
+farm_reload(const char *services)
+{
+	parse_services(services);
+	EACH_MACHINE(m)
+	if (m->member && !m->isolated)
+		farm_kill_runner(m);
+}
+
+void
+farm_begin(const char *services)
+{
+	parse_services(services);
 	ATF_REQUIRE_EQ(0, setenv("NOTIFY_SOCKET", "model", 1));
 	log_init("farm", true, false);
 	farm.now = 60 * MINUTE;

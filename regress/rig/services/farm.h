@@ -19,12 +19,15 @@
  * farm.4  No unit starts while another machine has a stray server of it.
  * farm.5  At most one qemu runs a guest, and its memory is as new as its disk.
  *     A machine has the permit, and boots or resumes a copy, only with EX.
+ * farm.6  After the array's wait, a machine without its key may keep a guest
+ *     with failover: reservation, but only frozen.
  */
 
 #ifndef FARM_H
 #define FARM_H
 
 #include "services/runner_internal.h"
+#include "services/service_freeze.h"
 
 #define MS	UINT64_C(1000)
 #define SECOND	(1000 * MS)
@@ -84,6 +87,7 @@ struct file {
 
 struct lock {
 	bool		 wanted, granted, persistent, orphan;
+	enum conf_failover space;
 	bool		 converts;
 	bool		 queues;	/* another program waits for EX */
 	enum cl_mode	 mode, asked;
@@ -99,6 +103,8 @@ enum copy_state { COPY_NONE, COPY_RUNS, COPY_SWITCHES, COPY_OK, COPY_FAILED };
 /* A guest on one machine, and the last migration from there. */
 struct qemu {
 	enum qemu_state	 state;
+	bool		 is_frozen;
+	int		 freeze_fd;	/* a write to cgroup.freeze, or 0 */
 	uint64_t	 memory;	/* its copy of the disk's counter */
 	enum copy_state	 copy;
 	uint64_t	 serial, due;
@@ -117,10 +123,14 @@ struct guest {
 struct connection {
 	void		(*on_view)(void *, const struct cl_view *);
 	const struct cl_kv_ops *keys;
-	const struct cl_lockspace_ops *space;
+	struct space {
+		const struct cl_lockspace_ops *ops;
+		void		*arg;
+		cl_done_fn	 purged;
+		bool		 joins, leaves;
+	}		 spaces[2];	/* by enum conf_failover */
 	const struct ipc_ops *parent;
-	cl_done_fn	 purged;
-	bool		 ready, joins, leaves;
+	bool		 ready;
 	uint64_t	 epoch, version;	/* as last delivered */
 	unsigned	 nanswers;
 	struct answer {
@@ -136,6 +146,12 @@ struct machine {
 	bool		 lost;		/* its locks are not freed yet */
 	uint64_t	 incarnation;
 	uint64_t	 spawn_at, fence_at;	/* 0: not planned */
+	uint64_t	 preempt_at;	/* its key goes then; 0: not planned */
+	bool		 is_cut;	/* that fence counts */
+	bool		 lacks_array;	/* no query has an answer */
+	bool		 engine_hangs;
+	bool		 has_only_guests;	/* it is not in SERVICE_SPACE */
+	struct freezer	 freezer;
 	struct runner	 runner;
 	struct runner_orders orders;
 	struct connection connection;
@@ -183,6 +199,8 @@ struct farm {
 	void		(*judge)(void);	/* at the end of each copy */
 	bool		 disk_silent;
 	const struct cl_field *trouble;	/* of the volume: fs, kind, cause */
+	bool		 reserves;	/* the only fence is a reservation */
+	const char	*missed;	/* a volume that it does not close */
 	bool		 needs_all_votes;
 	bool		 fence_is_pending;	/* of a node without locks */
 	bool		 has_old_member;	/* gamma's reports are old */
@@ -211,6 +229,8 @@ extern struct farm farm;
 /* farm.c */
 /* Takes the section services; nothing has run yet when it returns. */
 void	 farm_begin(const char *services);
+/* Replaces that section, and restarts the runners of the members. */
+void	 farm_reload(const char *services);
 void	 farm_run(uint64_t us);
 void	 farm_explore(bool);
 /* Checks farm.3, and ends a copy; farm_explore(false) ends a copy too. */
@@ -226,6 +246,12 @@ void	 farm_kill_runner(struct machine *);
 void	 farm_kill_engine(struct machine *);
 void	 farm_power_off(struct machine *);
 void	 farm_boot(struct machine *);
+
+/* farm_array.c */
+/* Runs the parent's freezer; returns the time of the next change. */
+uint64_t array_advance(struct machine *);
+/* farm.6: has the machine lost that lock with its key? */
+bool	 array_has_freed(const struct machine *, unsigned service);
 
 /* farm_cluster.c */
 void	 cluster_change_view(void);

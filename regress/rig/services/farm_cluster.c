@@ -28,12 +28,21 @@ cluster_change_view(void)
 }
 
 static bool
-is_blocked(void)
+is_blocked(enum conf_failover space)
 {
 	EACH_MACHINE(m)
-	if (m->lost)
+	if (m->lost &&
+	    (farm.here->isolated ||
+		(space == FAILOVER_POWER ? !m->has_only_guests : !m->is_cut)))
 		return true;
 	return false;
+}
+
+static enum conf_failover
+find_space(const char *name)
+{
+	return strcmp(name, GUEST_SPACE) == 0 ? FAILOVER_RESERVATION :
+						FAILOVER_POWER;
 }
 
 void
@@ -44,6 +53,7 @@ cluster_disconnect(struct machine *m)
 		*l = (struct lock){ .granted = l->persistent,
 			.persistent = l->persistent,
 			.orphan = l->persistent,
+			.space = l->space,
 			.mode = l->mode };
 	wake_all();
 }
@@ -207,6 +217,9 @@ cl_lock(struct cl_lockspace *space, const void *name, size_t len,
 		farm.conf->services];
 
 	farm_step("lock");
+	REQUIRE(
+	    !l->granted || &HERE->spaces[l->space] == (struct space *)space);
+	l->space = (enum conf_failover)((struct space *)space - HERE->spaces);
 	l->ast = ast;
 	l->arg = arg;
 	*handle = (struct cl_lock *)l;
@@ -260,7 +273,7 @@ bool
 cluster_is_free(unsigned service)
 {
 	EACH_MACHINE(m)
-	if (m->locks[service].granted)
+	if (m->locks[service].granted && !array_has_freed(m, service))
 		return false;
 	return true;
 }
@@ -269,11 +282,12 @@ static void
 deliver_lock(unsigned service)
 {
 	struct lock *l = &farm.here->locks[service];
-	bool is_free = !is_blocked();
+	bool is_free = !is_blocked(l->space);
 
 	EACH_MACHINE(m)
 	is_free &= !m->locks[service].granted ||
-	    (m == farm.here && l->converts) ||
+	    m->locks[service].space != l->space ||
+	    array_has_freed(m, service) || (m == farm.here && l->converts) ||
 	    (l->asked == CL_PR && m->locks[service].mode == CL_PR &&
 		!m->locks[service].converts);
 	EACH_MACHINE(m)
@@ -294,9 +308,10 @@ int
 cl_lockspace_join(struct cl *cl, const char *name, unsigned lvblen,
     const struct cl_lockspace_ops *ops, void *arg, struct cl_lockspace **handle)
 {
-	HERE->space = ops;
-	HERE->joins = true;
-	*handle = (struct cl_lockspace *)HERE;
+	struct space *space = &HERE->spaces[find_space(name)];
+
+	*space = (struct space){ ops, arg, .joins = true };
+	*handle = (struct cl_lockspace *)space;
 	farm_wake(farm.here);
 	return 0;
 }
@@ -304,7 +319,7 @@ cl_lockspace_join(struct cl *cl, const char *name, unsigned lvblen,
 int
 cl_lockspace_leave(struct cl_lockspace *space)
 {
-	HERE->leaves = true;
+	((struct space *)space)->leaves = true;
 	farm_wake(farm.here);
 	return 0;
 }
@@ -321,9 +336,9 @@ cl_lockspace_purge(struct cl *cl, const char *name, uint32_t pid, cl_done_fn fn,
 {
 	for (struct lock *l = farm.here->locks; l < farm.here->locks + SERVICES;
 	     l++)
-		if (l->orphan)
+		if (l->orphan && l->space == find_space(name))
 			l->orphan = l->granted = l->persistent = false;
-	HERE->purged = fn;
+	HERE->spaces[find_space(name)].purged = fn;
 	wake_all();
 	return 0;
 }
@@ -332,7 +347,8 @@ bool
 kspaces_has_persistent(const char *name)
 {
 	for (unsigned i = 0; i < SERVICES; i++)
-		if (farm.here->locks[i].persistent)
+		if (farm.here->locks[i].persistent &&
+		    farm.here->locks[i].space == find_space(name))
 			return true;
 	return false;
 }
@@ -392,18 +408,42 @@ cl_dispatch(struct cl *cl)
 		c->answers[i].fn(c->answers[i].arg, c->answers[i].error, "",
 		    NULL);
 	c->nanswers = 0;
-	if (c->leaves)
-		c->space->left(NULL);
-	if (c->joins && !is_blocked())
-		c->space->done(NULL, 1, 1, NULL, 0);
-	c->joins &= is_blocked();
-	c->leaves = false;
+	for (struct space *s = c->spaces; s < c->spaces + NITEMS(c->spaces);
+	     s++) {
+		const bool waits =
+		    is_blocked((enum conf_failover)(s - c->spaces));
+
+		if (s->leaves)
+			s->ops->left(s->arg);
+		if (s->joins && !waits)
+			s->ops->done(s->arg, 1, 1, NULL, 0);
+		s->joins &= waits;
+		s->leaves = false;
+	}
 	for (unsigned i = 0; i < SERVICES; i++)
 		deliver_lock(i);
-	if (c->purged != NULL)
-		c->purged(NULL, 0, "");
-	c->purged = NULL;
+	for (struct space *s = c->spaces; s < c->spaces + NITEMS(c->spaces);
+	     s++) {
+		if (s->purged != NULL)
+			s->purged(s->arg, 0, "");
+		s->purged = NULL;
+	}
 	return 0;
+}
+
+static void
+show_space(const char *name, enum conf_failover freed_by,
+    bool (*row)(void *, const struct cl_field *, unsigned), void *arg)
+{
+	struct cl_field space[] = { { "lockspace", CL_F_STR, 0, "" },
+		is_blocked(freed_by) ?
+		    (struct cl_field){ "waits_for", CL_F_STR, 0, "a node" } :
+		    (struct cl_field){ "state", CL_F_STR, 0, "running" } };
+
+	if (name == NULL)
+		return;
+	(void)strlcpy(space[0].str, name, sizeof(space[0].str));
+	(void)row(arg, space, NITEMS(space));
 }
 
 int
@@ -413,21 +453,21 @@ cl_show(struct cl *cl, const char *what, const char *filter,
 	const struct cl_field fs[] = { { "fs", CL_F_STR, 0, "data" },
 		{ "disk_silent_us", CL_F_U64,
 		    farm.disk_silent || farm.here->disk_silent, "" } };
-	static const struct cl_field fence[] = {
-		{ "evidence", CL_F_STR, 0, "power" }, { .name = "evidence" }
-	};
-	const struct cl_field space[] = { { "lockspace", CL_F_STR, 0,
-					      SERVICE_SPACE },
-		is_blocked() ?
-		    (struct cl_field){ "waits_for", CL_F_STR, 0, "a node" } :
-		    (struct cl_field){ "state", CL_F_STR, 0, "running" } };
+	struct cl_field fence[] = { { "evidence", CL_F_STR, 0, "power" },
+		{ "state", CL_F_STR, 0, "done" } };
 
+	if (farm.fence_is_pending)
+		fence[0] = (struct cl_field){ .name = "evidence" };
+	if (is_blocked(FAILOVER_POWER))
+		fence[1] = (struct cl_field){ "state", CL_F_STR, 0, "manual" };
 	if (strcmp(what, "fs") == 0)
 		(void)row(arg, fs, NITEMS(fs));
-	else if (strcmp(what, "lockspaces") == 0)
-		(void)row(arg, space, NITEMS(space));
-	else if (strcmp(what, "fence") == 0)
-		(void)row(arg, &fence[farm.fence_is_pending], 1);
+	else if (strcmp(what, "lockspaces") == 0) {
+		show_space(SERVICE_SPACE, FAILOVER_POWER, row, arg);
+		show_space(GUEST_SPACE, FAILOVER_RESERVATION, row, arg);
+		show_space(farm.missed, FAILOVER_POWER, row, arg);
+	} else if (strcmp(what, "fence") == 0)
+		(void)row(arg, fence, NITEMS(fence));
 	else if (farm.trouble != NULL)
 		(void)row(arg, farm.trouble, 3);
 	return 0;

@@ -99,7 +99,23 @@ open_text(const char *text)
 }
 
 static int
-open_group(const char *path)
+open_scope(unsigned service, const char *path, int flags)
+{
+	struct qemu *q = &farm.here->qemus[service];
+	const int fd = open_text(
+	    q->is_frozen && strstr(path, "freeze") != NULL ? "1" : "0");
+
+	if ((flags & O_WRONLY) == 0)
+		return fd;
+	if (strstr(path, "cgroup.kill") != NULL)
+		systemd_kill_slice(farm.here, service);
+	else if (q->freeze_fd == 0)
+		q->freeze_fd = dup(fd);
+	return fd;
+}
+
+static int
+open_group(const char *path, int flags)
 {
 	char slice[SERVICE_NAME_LEN];
 
@@ -107,6 +123,10 @@ open_group(const char *path)
 		units_name_slice(farm.conf->services[i].name, slice);
 		if (strstr(path, slice) == NULL)
 			continue;
+		if (strstr(path, ".scope") != NULL)
+			return farm.here->qemus[i].state == QEMU_NONE ?
+			    -1 :
+			    open_scope(i, path, flags);
 		if (strstr(path, "cgroup.kill") != NULL)
 			systemd_kill_slice(farm.here, i);
 		return open_text(systemd_is_populated(farm.here, i) ?
@@ -155,7 +175,7 @@ open(const char *path, int flags, ...)
 	if (!is_modelled(path))
 		return openat(AT_FDCWD, path, flags, mode);
 	if (strstr(path, CGROUPS) != NULL)
-		return open_group(path);
+		return open_group(path, flags);
 	if (strstr(path, "/proc/") != NULL && strstr(path, "meminfo") == NULL)
 		return open_process(path);
 	if ((flags & O_CREAT) != 0)
@@ -243,6 +263,8 @@ glob(const char *pattern, int flags, int (*on_error)(const char *, int),
 	static char *paths[FILES];
 
 	*g = (glob_t){ .gl_pathv = paths };
+	if (strstr(pattern, ".scope") != NULL)
+		paths[g->gl_pathc++] = (char *)(uintptr_t)pattern;
 	for (struct file *f = farm.here->files; f < farm.here->files + FILES;
 	     f++)
 		if (fnmatch(pattern, f->path, 0) == 0)

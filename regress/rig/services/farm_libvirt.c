@@ -26,8 +26,14 @@ run_qemu(struct machine *m, unsigned service)
 {
 	struct qemu *q = &m->qemus[service];
 
+	if (q->is_frozen)
+		return;
+	if (array_has_freed(m, service))
+		farm_fail("guest %u runs after its node's fence", service);
 	EACH_MACHINE(other)
-	if (other != m && other->qemus[service].state == QEMU_RUNS)
+	if (other != m && other->qemus[service].state == QEMU_RUNS &&
+	    !(other->qemus[service].is_frozen &&
+		array_has_freed(other, service)))
 		farm_fail("two qemus run guest %u", service);
 	if (q->memory != farm.guests[service].disk)
 		farm_fail("guest %u runs with memory older than its disk",
@@ -74,6 +80,7 @@ void
 libvirt_kill(struct machine *m, unsigned service)
 {
 	m->qemus[service].state = QEMU_NONE;
+	m->qemus[service].is_frozen = false;
 	if (is_copying(&m->qemus[service]))
 		fail_copy(m, service);
 }
@@ -87,7 +94,7 @@ libvirt_start(struct machine *m, unsigned service)
 	    held != NULL && strstr(held->data, " move=arrived,") != NULL;
 	struct qemu *q = &m->qemus[service];
 
-	if (m->libvirt_is_down ||
+	if (m->libvirt_is_down || m->is_cut ||
 	    q->state != (resumes ? QEMU_PAUSED : QEMU_NONE))
 		return false;
 	if (!resumes) {
@@ -105,7 +112,7 @@ advance_copy(struct machine *m, unsigned service)
 	const bool is_due = farm.now >= q->due;
 
 	if (m->libvirt_is_down || q->target->libvirt_is_down ||
-	    copy->state == QEMU_NONE ||
+	    copy->state == QEMU_NONE || q->is_frozen || copy->is_frozen ||
 	    (is_due && q->copy == COPY_SWITCHES && q->target->loses_answer))
 		fail_copy(m, service);
 	else if (is_due && q->copy == COPY_RUNS) {
@@ -133,6 +140,7 @@ libvirt_advance(struct machine *m)
 		if (m->locks[i].granted && m->locks[i].mode != CL_EX)
 			REQUIRE(files_find(m, SERVICE_PERMIT,
 				    farm.conf->services[i].name) == NULL);
+		q->is_frozen &= q->state != QEMU_NONE;
 		q->recovers &= q->state == QEMU_PAUSED;
 		if (q->recovers)
 			resume_source(m, i);
@@ -216,8 +224,8 @@ test_node(unsigned service, const char *role, char *out, size_t size)
 
 	/* guest_ready.1 */
 	EACH_MACHINE(m)
-	REQUIRE(is_spare || m == farm.here || farm.disturbed ||
-	    m->qemus[service].state != QEMU_RUNS);
+	REQUIRE(is_spare || m == farm.here || farm.disturbed || m->is_cut ||
+	    farm.here->is_cut || m->qemus[service].state != QEMU_RUNS);
 	if (farm.here->libvirt_is_down)
 		return GUEST_ERROR;
 	if (flaw != GUEST_OK && is_spare == (flaw == GUEST_NO_BASE)) {
@@ -245,7 +253,7 @@ libvirt_control(const char *const *words, char *out, size_t size)
 		return farm.here->libvirt_is_down ? GUEST_ERROR : q->pause;
 	}
 	farm.here->scripts++;
-	if (strcmp(words[0], "test") == 0)
+	if (strncmp(words[0], "test", 4) == 0)
 		return test_node(service, words[2], out, size);
 	farm_step(words[0]);
 	if (strcmp(words[0], "resume") == 0) {

@@ -586,6 +586,20 @@ ATF_TC_BODY(guest_beside_old, tc)
 	ATF_CHECK_MATCH("guest needs clusterd 0.5.0", why);
 }
 
+ATF_TC_WITHOUT_HEAD(failover_beside_old);
+ATF_TC_BODY(failover_beside_old, tc)
+{
+	char why[256] = "";
+
+	has_guest = true;
+	lacks = FEATURE_0_6;
+	begin();
+	conf->services[0].failover = FAILOVER_RESERVATION;
+	ATF_CHECK(
+	    !node_conf_applicable(site->m[0].node, conf, why, sizeof(why)));
+	ATF_CHECK_MATCH("failover needs clusterd 0.6.0", why);
+}
+
 ATF_TC_WITHOUT_HEAD(frozen);
 ATF_TC_BODY(frozen, tc)
 {
@@ -619,6 +633,7 @@ ATF_TC_BODY(frozen, tc)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, guest_beside_old);
+	ATF_TP_ADD_TC(tp, failover_beside_old);
 	ATF_TP_ADD_TC(tp, guest_findings);
 	ATF_TP_ADD_TC(tp, guest_moves);
 	ATF_TP_ADD_TC(tp, guest_in_flight);
