@@ -179,7 +179,7 @@ await_state() {
 # service_freeze.3.  After the daemon's death, its own unit first waits for the mounts.
 follow_daemon() {
 	_scope=$(print_scope)
-	read -r _daemon </run/clusterd/clusterd.pid || fail "clusterd does not run"
+	_daemon=$(cat /run/clusterd/clusterd.pid) || fail "clusterd does not run"
 	{ tail --pid="$_daemon" -f /dev/null && echo 1 >"$_scope/cgroup.kill"; } >/dev/null 2>&1 &
 }
 

@@ -574,7 +574,7 @@ failover_body() {
 	scope=/sys/fs/cgroup$(cut -d : -f 3 /proc/$MAINPID/cgroup)
 	mkdir -p "$scope"
 	sleep 600 &
-	echo $! >/run/clusterd/clusterd.pid
+	printf %s $! >/run/clusterd/clusterd.pid
 	atf_check "$GUEST" start web-1
 	echo 1 >"$scope/cgroup.freeze"
 	atf_check -s exit:16 -e match:'not to be fenced' "$GUEST" watch web-1 blocked
