@@ -84,12 +84,13 @@ register_path(struct path *p, uint64_t key, uint64_t fresh)
 {
 	enum pr_result result;
 
-	if (!outcome_open()) {
+	if (fresh != 0 && !outcome_open()) {
 		strlcpy(p->error, NO_RECORD, sizeof(p->error));
 		return PR_FAILED;
 	}
 	result = pr_send(p, PR_REGISTER, 0, fresh);
-	outcome_close(fresh == 0 || result != PR_FAILED || p->declined);
+	if (fresh != 0)
+		outcome_close(result != PR_FAILED || p->declined);
 	return result == PR_CONFLICT ? pr_send(p, PR_REGISTER, key, key) :
 				       result;
 }

@@ -111,7 +111,8 @@ struct key_repair {
 	uint64_t	 told;		/* those that have reported an outcome, */
 	uint64_t	 unknown;	/* and do not know it */
 	bool		 unsettled;	/* our registration may be in flight */
-	bool		 settled_once;	/* by this incarnation */
+	bool		 asked;		/* FENCE_SETTLE, since the last check */
+	bool		 keyless;	/* node_repair.8 */
 	unsigned	 tries;		/* of FENCE_SETTLE, without a result */
 	bool		 recalled;	/* the state file has had a mark */
 	uint32_t	 req, last;

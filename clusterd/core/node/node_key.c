@@ -103,7 +103,7 @@ take_sighting(struct node *n)
 {
 	if (n->key.lost || !unfence_done(n->unfence))
 		return;
-	if (n->repair.job == FENCE_REGISTER) /* node_repair.8 */
+	if (n->repair.keyless) /* node_repair.8 */
 		return;
 	n->key.seen_at = n->key.at = n->now;
 	n->key.excused = false;

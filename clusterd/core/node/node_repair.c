@@ -24,7 +24,8 @@
  * node_repair.7  No node unfences itself or starts over while a member may be
  *     registering: a listed key may still be missing on some paths.
  * node_repair.8  A sighting (node_key.1) is harmless if our registration begins
- *     after it, or runs: we were a member, and have been marked since.
+ *     after it, or runs: we were a member, and have been marked since.  After a
+ *     failure we keep the mark for that, while a disk is unreserved.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -103,7 +104,16 @@ mark_all(struct node *n)
 	return done;
 }
 
-/* Earlier releases drop a longer file, so the bit is the lowest of a time. */
+/*
+ * Earlier releases drop a longer file, so the bit is a remainder of the lease's
+ * length.  That length is otherwise 7/8 of whole milliseconds.
+ */
+static bool
+holds_mark(const struct member_stored *s)
+{
+	return s->words % 125 == 1;
+}
+
 void
 node_repair_store(const struct node *n, struct member_stored *s)
 {
@@ -111,7 +121,8 @@ node_repair_store(const struct node *n, struct member_stored *s)
 
 	for (unsigned i = 0; i < n->conf->nnodes; i++)
 		marked |= fencing_has_mark(n->fencing, n->conf->nodes[i].id);
-	s->words += s->words % 2 != marked;
+	while (holds_mark(s) != marked)
+		s->words++;
 }
 
 void
@@ -119,7 +130,7 @@ node_repair_recall(struct node *n)
 {
 	n->repair.recalled = n->repair.unsettled =
 	    conf_reservation(n->conf) != NULL &&
-	    member_get_stored(n->member)->words % 2 != 0;
+	    holds_mark(member_get_stored(n->member));
 }
 
 static bool
@@ -189,6 +200,7 @@ start_step(struct node *n)
 		order_report(n, r->step, true);
 	} else if (r->step == REPAIR_REGISTER) {
 		r->unsettled = true;
+		r->keyless = unfence_done(n->unfence);
 		n->key.seen_at = 0; /* node_repair.8 */
 		start_job(n, FENCE_REGISTER);
 	} else
@@ -219,8 +231,12 @@ finish_check(struct node *n, enum fence_plug found)
 	struct key_repair *r = &n->repair;
 
 	r->check_at = n->now + CHECK_US;
+	/* An operator may have registered meanwhile. */
+	r->asked = false;
+	r->settle_at = n->now;
 	if (found == PLUG_UNKNOWN)
 		return;
+	r->keyless &= found == PLUG_UNSAFE;
 	if ((found != PLUG_ON) != devices_know_loss(n->devices))
 		devices_test_reservation(n->devices, &n->bus);
 	r->found = found;
@@ -241,12 +257,18 @@ may_settle(const struct node *n)
 static void
 report_outcome(struct node *n, bool known)
 {
+	struct key_repair *r = &n->repair;
+	const ptrdiff_t own = view_find(&r->view, n->self) - r->view.members;
+
 	if (!may_settle(n))
 		return;
-	n->repair.unsettled = !known;
-	n->repair.settled_once = true;
-	n->repair.settle_at = known ? UINT64_MAX : n->now + CHECK_US;
-	order_report(n, REPAIR_OUTCOME, known);
+	r->asked = true;
+	r->settle_at = known ? UINT64_MAX : n->now + CHECK_US;
+	if (known && r->keyless) /* node_repair.8 */
+		return;
+	if (known == r->unsettled || (r->told >> own & 1) == 0)
+		order_report(n, REPAIR_OUTCOME, known);
+	r->unsettled = !known;
 }
 
 /* An error usually means that another run has not ended yet. */
@@ -288,6 +310,7 @@ node_repair_observe(struct node *n, const struct event *ev, const char *text)
 		return;
 	}
 	r->job = 0;
+	r->keyless &= job != FENCE_REGISTER || plug != PLUG_ON;
 	if (job == FENCE_CHECK)
 		finish_check(n, plug);
 	else if (job != FENCE_SETTLE)
@@ -318,7 +341,7 @@ node_repair_timer(struct node *n)
 	if (node_repair_deadline(n) > n->now)
 		return;
 	if (may_settle(n) && r->settle_at <= n->now) {
-		if (is_unsettled(n, n->self) || !r->settled_once)
+		if (is_unsettled(n, n->self) || !r->asked)
 			start_job(n, FENCE_SETTLE);
 		else
 			report_outcome(n, true);

@@ -334,7 +334,8 @@ advice_decide_step(const struct node *nd, struct next_step s, char *text,
 		describe_registration(nd, &s, text, size);
 	} else if (s.kind == STEP_RESERVE) {
 		(void)snprintf(text, size,
-		    "when all members have keys, on %s: clusterd-reserve reserve "
+		    "only when clusterd-reserve register has succeeded on each "
+		    "member, with all paths up, on %s: clusterd-reserve reserve "
 		    "%s %u %s; then: fence test %s",
 		    show_name(nd, s.node), nd->conf->cluster, s.node, s.disk,
 		    s.device->name);

@@ -316,20 +316,51 @@ CASE(starting_node)
 	}
 }
 
+/* One node's registration hangs, or fails again and again. */
 CASE(switch_reboots)
+{
+	for (unsigned fails = 0; fails < 2; fails++) {
+		struct site *s = start_site(ALL);
+		int *job = fails ? &s->m[VICTIM].failing_job :
+				   &s->m[VICTIM].hanging_job;
+
+		*job = FENCE_REGISTER;
+		forget_keys(s);
+		site_plug(s, ALL, false);
+		site_run(s, PERIOD);
+		*job = 0;
+		if (!fails)
+			site_finish_job(s, VICTIM);
+		site_plug(s, ALL, true);
+		site_run(s, PERIOD);
+		ATF_CHECK(!s->unreserved);
+		check_unharmed(s);
+		site_free(s);
+	}
+}
+
+/* A node that ignores sightings stays marked, until a repair by hand. */
+CASE(failed_registration)
+{
+	for (unsigned repaired = 0; repaired < 2; repaired++) {
+		struct site *s = start_site(ALL);
+
+		s->m[VICTIM].failing_job = FENCE_REGISTER;
+		forget_keys(s);
+		s->unreserved = s->m[VICTIM].keyless = !repaired;
+		site_run(s, PERIOD);
+		ATF_CHECK_EQ(repaired, fences_victim(s));
+		site_free(s);
+	}
+}
+
+CASE(unanswered_by_hand)
 {
 	struct site *s = start_site(ALL);
 
-	s->m[VICTIM].hanging_job = FENCE_REGISTER;
-	forget_keys(s);
-	site_plug(s, ALL, false);
+	s->m[VICTIM].unanswered = true;
 	site_run(s, PERIOD);
-	s->m[VICTIM].hanging_job = 0;
-	site_finish_job(s, VICTIM);
-	site_plug(s, ALL, true);
-	site_run(s, PERIOD);
-	ATF_CHECK(!s->unreserved);
-	check_unharmed(s);
+	ATF_CHECK(!fences_victim(s));
 	site_free(s);
 }
 
@@ -347,5 +378,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, old_outcome);
 	ATF_TP_ADD_TC(tp, starting_node);
 	ATF_TP_ADD_TC(tp, switch_reboots);
+	ATF_TP_ADD_TC(tp, failed_registration);
+	ATF_TP_ADD_TC(tp, unanswered_by_hand);
 	return atf_no_error();
 }
