@@ -354,6 +354,12 @@ lspace_admit_proven(struct lspace *l, uint32_t volumes, struct bus *b)
 }
 
 bool
+lspace_is_joined(const struct lspace *l, const char *name)
+{
+	return false;
+}
+
+bool
 lspace_is_idle(const struct lspace *l)
 {
 	return !lspace_holds(l);
