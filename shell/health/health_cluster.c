@@ -630,8 +630,8 @@ check_fence_old_key(struct health *h)
 {
 	report_disk_warning(h, "old_key",
 	    "on a member, for each disk: clusterd-reserve remove "
-	    "CLUSTER OWN_ID DISK REMOVED_ID, and the word lio if "
-	    "the device has that key; then: fence test");
+	    "CLUSTER OWN_ID DISK REMOVED_ID (append lio if "
+	    "cluster.yaml has lio: true); then: fence test");
 }
 
 void

@@ -732,8 +732,8 @@ static const struct condition table[] = {
 	    "cluster.yaml. That machine can still write to the disk.",
 	    { "The node was removed, and its key was not." },
 	    { "On a member, run \"clusterd-reserve remove\" for each disk, with "
-	      "that member's id and the removed id, and the word lio if the "
-	      "device has that key. Then type \"fence test\"." } },
+	      "that member's id and the removed id. Append \"lio\" if "
+	      "cluster.yaml has \"lio: true\". Then type \"fence test\"." } },
 	{ "FENCE_UNTESTED", SEV_WARNING, SCOPE_CLUSTER, fence_untested,
 	    "No node has used this fence device successfully for 30 days, or "
 	    "since the cluster was started.",

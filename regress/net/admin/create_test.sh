@@ -184,6 +184,22 @@ grown_body() {
 }
 grown_cleanup() { clear_away; }
 
+# disk_queue_test proves the facts that the wrapper gives here.
+atf_test_case impatient_disk cleanup
+impatient_disk_head() { needs; }
+impatient_disk_body() {
+	hosts alpha beta gamma
+	cat >bin/clustershell <<-EOF
+	#!/bin/sh
+	[ "\$3" = --queue ] && [ "\$(hostname -s)" != alpha ] || exec $CS "\$@"
+	printf 'limit=it gives up\\nremedy=run: first; second\\n'
+	EOF
+	chmod +x bin/clustershell
+	ends 0 'FS_NO_QUEUE: /run/disk on beta: it gives up.*host: first second' create alpha beta
+	ends 0 'FS_NO_QUEUE: /run/disk on gamma: it gives up' add_on alpha --yes gamma
+}
+impatient_disk_cleanup() { clear_away; }
+
 # planned STATUS TEXT WORD...: on alpha, without consent.
 planned() {
 	status=$1 text=$2
@@ -370,6 +386,7 @@ atf_init_test_cases() {
 	atf_add_test_case refusals
 	atf_add_test_case resumed
 	atf_add_test_case grown
+	atf_add_test_case impatient_disk
 	atf_add_test_case addresses
 	atf_add_test_case unstable_name
 	atf_add_test_case users

@@ -259,6 +259,19 @@ ATF_TC_BODY(kills, tc)
 	expect("node m2 standby", EX_FAILED, "but m2 has killed service db");
 }
 
+static void
+expect_pair_advice(void)
+{
+	struct conf *c = (struct conf *)(uintptr_t)site->m[0].node->conf;
+
+	c->devices[0].driver = DRIVER_RESERVATION;
+	expect_health("SERVICE_NO_FAILOVER", "no address; add a later fence");
+	c->quorum.two_node = true;
+	expect_health("SERVICE_NO_FAILOVER", "no address; replace two_node");
+	c->quorum.two_node = false;
+	c->devices[0].driver = DRIVER_AGENT;
+}
+
 ATF_TC_WITHOUT_HEAD(obstacles);
 ATF_TC_BODY(obstacles, tc)
 {
@@ -276,6 +289,7 @@ ATF_TC_BODY(obstacles, tc)
 	expect_health("SERVICE_NO_FAILOVER", "only an operator can fence m0");
 
 	first->nlevels = 1;
+	expect_pair_advice();
 	site_join(site, 0, SERVICE_SPACE, false);
 	site_join(site, 2, SERVICE_SPACE, false);
 	expect("service db move m2", EX_DONE, "running on m2");
