@@ -295,6 +295,7 @@ CASE(starting_node)
 		struct site *s = start_site(ALL);
 		unsigned before;
 
+		s->m[1].unanswered = fails;
 		if (fails)
 			s->m[1].failing_job = FENCE_REGISTER;
 		else {
