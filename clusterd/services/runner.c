@@ -216,12 +216,10 @@ on_view(void *arg, const struct cl_view *v)
 /* --- the loop ---------------------------------------------------------- */
 
 bool
-runner_has_obsolete(const char *name)
+runner_has_obsolete(void)
 {
 	for (unsigned i = runner.args.conf->nservices; i < runner.n; i++)
-		if (runner.services[i].state != SERVICE_IDLE &&
-		    (name == NULL ||
-			strcmp(runner.services[i].entry->name, name) == 0))
+		if (runner.services[i].state != SERVICE_IDLE)
 			return true;
 	return false;
 }
@@ -245,7 +243,7 @@ tend_guards(void)
 	    !service_is_recorded(c))
 		runner.guard_task.result.ok = false;
 	if (runner.machine != NULL || runner.guard_task.result.ok ||
-	    runner.guard_task.pid != 0 || runner_has_obsolete(NULL) ||
+	    runner.guard_task.pid != 0 || runner_has_obsolete() ||
 	    !runner_is_due(runner.guard_at))
 		return;
 	runner.guard_at = runner.now + 10 * RUNNER_TICK_US;
@@ -295,8 +293,7 @@ update_all(void *arg)
 		service_advance(s);
 		/* service_keys.2.  A paused guest waits for no other entry. */
 		if (runner.synced && !s->obsolete &&
-		    !runner_has_obsolete(
-			s->report.move.serial != 0 ? s->entry->name : NULL) &&
+		    (!runner_has_obsolete() || s->report.move.serial != 0) &&
 		    (s->probed || s->held || runner.machine != NULL))
 			publish_keys(s);
 	}

@@ -89,7 +89,7 @@ failover_settle(struct service *s, const struct service_place *p)
 	bool is_incomplete = false;
 
 	if (!s->guest.is_unsettled || !runner.view.quorate ||
-	    p->silent != NULL || runner_has_obsolete(NULL) ||
+	    p->silent != NULL || runner_has_obsolete() ||
 	    !runner_is_due(s->guest.settle_at))
 		return;
 	s->guest.settle_at = runner.now + RUNNER_TICK_US;

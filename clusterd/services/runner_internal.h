@@ -306,8 +306,8 @@ const struct service_member *runner_list_members(const struct service *,
 /* The last report in the keys, also of a lost node; NULL for an unknown one. */
 struct service_report *runner_find_report(const struct service *,
 	    uint32_t node);
-/* Does a held file without an entry await its release?  NULL: of any name. */
-bool	 runner_has_obsolete(const char *name);
+/* Does a held file without an entry await its release? */
+bool	 runner_has_obsolete(void);
 
 /* runner_check.c */
 void	 check_start(struct service *);

@@ -27,40 +27,68 @@ enum step {
 /*
  * The slice itself stays thawed: systemd 257 waits for each process that it
  * starts there.  systemd thaws a scope that it stops, but not libvirt's group
- * inside that scope.
+ * inside that scope.  Returns true after a change.
  */
-static const struct {
-	const char *files, *value, *message;
-} steps[] = {
-	[STEP_THAW] = { "{/libvirt,}/cgroup.freeze", "0",
-	    "resumed, because this node has not been fenced" },
-	[STEP_FREEZE] = { "{/libvirt,}/cgroup.freeze", "1",
-	    "paused, because this node may have been fenced; see: status" },
-	[STEP_KILL] = { "/cgroup.kill", "1", NULL },
-};
+static bool
+freeze_scope(const char *scope, const char *value)
+{
+	static const char *const groups[] = { "/libvirt", "" };
+	char path[PATH_MAX], was[4];
+	bool changed = false;
+
+	for (size_t i = 0; i < NITEMS(groups); i++) {
+		(void)snprintf(path, sizeof(path), "%s%s/cgroup.freeze", scope,
+		    groups[i]);
+		if (small_file_text(path, was, sizeof(was)) <= 0 ||
+		    was[0] != value[0])
+			changed |= service_write_group(path, value);
+	}
+	return changed;
+}
+
+/* The group may outlive its processes, and libvirt may use its name again. */
+static void
+kill_scope(const char *scope)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/cgroup.kill", scope);
+	(void)freeze_scope(scope, service_write_group(path, "1") ? "0" : "1");
+}
 
 static void
 take_step(const struct conf_service *s, enum step step)
 {
-	char group[SERVICE_GROUP_LEN], pattern[PATH_MAX], was[4];
-	const char *value = steps[step].value;
+	char group[SERVICE_GROUP_LEN], pattern[PATH_MAX];
 	glob_t g = { .gl_pathc = 0 };
 	bool changed = false;
 
 	if (!service_find_slice(s, group))
 		return;
-	(void)snprintf(pattern, sizeof(pattern), CGROUPS "%s/*.scope%s", group,
-	    steps[step].files);
-	(void)glob(pattern, GLOB_BRACE | GLOB_NOESCAPE, NULL, &g);
+	(void)snprintf(pattern, sizeof(pattern), CGROUPS "%s/*.scope", group);
+	(void)glob(pattern, GLOB_NOESCAPE, NULL, &g);
 	for (size_t i = 0; i < g.gl_pathc; i++) {
-		if (small_file_text(g.gl_pathv[i], was, sizeof(was)) > 0 &&
-		    was[0] == value[0])
-			continue;
-		changed |= service_write_group(g.gl_pathv[i], value);
+		if (step == STEP_KILL)
+			kill_scope(g.gl_pathv[i]);
+		else
+			changed |= freeze_scope(g.gl_pathv[i],
+			    step == STEP_FREEZE ? "1" : "0");
 	}
 	globfree(&g);
-	if (changed && steps[step].message != NULL)
-		log_warnx("service %s: %s", s->name, steps[step].message);
+	if (changed)
+		log_warnx("service %s: %s", s->name,
+		    step == STEP_FREEZE ?
+			"paused, because this node may have been fenced; see: status" :
+			"resumed, because this node has not been fenced");
+}
+
+static bool
+has_entry(const struct conf *c, const char *name)
+{
+	const struct conf_service *s =
+	    c == NULL ? NULL : conf_service_byname(c, name);
+
+	return s != NULL && s->failover != FAILOVER_POWER;
 }
 
 /* Returns false if no such guest exists.  A held file may outlive its entry. */
@@ -80,7 +108,8 @@ visit_guests(const struct conf *c, uint64_t mounted, enum step step)
 	held.n = 0;
 	(void)service_read_held(&held);
 	for (unsigned i = 0; i < held.n; i++) {
-		if (held.v[i].failover == FAILOVER_POWER)
+		if (held.v[i].failover == FAILOVER_POWER ||
+		    has_entry(c, held.v[i].name))
 			continue;
 		take_step(&held.v[i], step);
 		found = true;

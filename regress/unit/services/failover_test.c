@@ -220,7 +220,7 @@ CASE(removed_key)
 	SOON(runs_on(beta));
 }
 
-/* A node that has migrated a guest reports early: service_keys.2. */
+/* service_keys.2 also holds for a node that has migrated the guest. */
 CASE(slow_release)
 {
 	begin(KEYED);
