@@ -123,7 +123,7 @@ lab_up() {
 # With this secret, a reload needs the new services only in one node's file.
 share_secret() {
 	head -c 32 /dev/urandom >"$D/secret"
-	must "alpha beta gamma" "install -m 600 $D/secret /etc/cluster/reload.secret"
+	must "${1:-alpha beta gamma}" "install -m 600 $D/secret /etc/cluster/reload.secret"
 }
 
 # name_disk link|label|uuid: prints that form of "device".

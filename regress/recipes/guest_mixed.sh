@@ -38,13 +38,38 @@ try_old_spare() {
 	is_healthy
 }
 
+# install_on_beta old|new: its daemon stays stopped.
+install_on_beta() {
+	must beta "systemctl stop clusterd && cp -r --remove-destination $D/$1/usr / &&
+	    systemctl daemon-reload"
+}
+
+# beta misses the new key, and returns with the entry that locks in the old lockspace.
+try_new_key() {
+	must gamma 'clustershell service web stop &&
+	    sed -i "/web:/s/}/, failover: reservation}/" /etc/cluster/cluster.yaml'
+	refused gamma 'clustershell reload' 'failover needs clusterd 0.6.0'
+	must gamma 'clustershell -c "service web start; service web move beta"'
+	must beta 'systemctl stop clusterd'
+	must gamma 'clustershell -c "service web stop; reload; service web start"'
+	on beta 'systemctl start clusterd'
+	refused beta 'clustershell wait quorum 20' .
+	must beta '! pgrep qemu-system && journalctl -n 10 -u clusterd | grep failover'
+	install_on_beta new
+	must beta 'systemctl start clusterd'
+	has_spares web
+	read_disk gamma web
+	booted=$boots
+	move_to beta
+}
+
 up_hypervisors
 (cd "$D" && old seventh) || exit
 env -u MAKEFLAGS make -s -C "$(of seventh)/.." -o product O=build install \
     DESTDIR="$D/old" prefix=/usr || fail "0.5.0 cannot be installed"
 start_cluster
-must beta "systemctl stop clusterd && cp -r --remove-destination $D/old/usr / &&
-    systemctl daemon-reload && systemctl start clusterd && clustershell wait fs data 120"
+install_on_beta old
+must beta 'systemctl start clusterd && clustershell wait fs data 120'
 must alpha 'clustershell nodes | grep "beta.*0\.5\.0"'
 add_guests web
 run_cases

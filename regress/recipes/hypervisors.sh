@@ -47,9 +47,11 @@ up_hypervisors() {
 	must "$NODES" "sh -e $D/prepare"
 }
 
-# start_cluster [FAILURE-TIMEOUT]: its mails go to $D/mail.
+# start_cluster [FAILURE-TIMEOUT]: its mails go to $D/mail.  The files of $D/patch
+# replace those of the product.
 start_cluster() {
 	cp -r "$O/recipes/product" "$D/new" || fail "run make check-recipes"
+	[ ! -d "$D/patch" ] || cp -r "$D/patch/usr" "$D/new"
 	sed -i -e 's|mount: /srv/data|&, auto: true|' \
 	    -e "s/detect: wan/failure_timeout: ${1:-5s}/" "$D/cluster.yaml"
 	echo 'alerts: {mail: ops@example.org}' >>"$D/cluster.yaml"
@@ -60,7 +62,8 @@ start_cluster() {
 	    mkdir -p /etc/cluster && cp -p $D/cluster.yaml $D/key /etc/cluster &&
 	    systemd-sysusers && systemctl daemon-reload"
 	must "$NODES" "install $D/sendmail /usr/sbin"
-	share_secret
+	share_secret "$NODES"
+	! grep -q witness "$D/cluster.yaml" || "$L" witness start
 	must "$NODES" 'systemctl -q enable --now clusterd'
 	must "$NODES" 'clustershell wait fs data 120'
 }
@@ -144,7 +147,8 @@ find_holder() {
 # Just after a reload, a node is silent, and its old report still names it a spare.
 has_spares() {
 	soon gamma "clustershell --json service $1 |
-	    jq -en 'inputs.data[0] | .state == \"running\" and .silent == \"\" and (.spares | test(\" \"))'"
+	    jq -en 'inputs.data[0] | .state == \"running\" and .silent == \"\" and
+	    (.spares / \" \" | length) == $(echo "$NODES" | wc -w) - 1'"
 }
 
 # Without the cut, the host's kernel would close the node's connections.

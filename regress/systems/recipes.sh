@@ -11,7 +11,8 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
 all='libvirt guest_guide guest_upgrade guests guest_disks guest_health guest_soak
-    guest_mixed proxmox kubernetes samba containers servers
+    guest_mixed guest_failover guest_pairs guest_lio
+    proxmox kubernetes samba containers servers
     guest_slice nfs nfs_service failover lun'
 [ "${1:-}" != -l ] || exec echo "$all"
 # shellcheck disable=SC2086 # several names
@@ -29,6 +30,7 @@ export O
 dir=$O/recipes
 # Built outside the overlay, which may not show the compiler.
 sh regress/deps.sh && rm -rf "$dir/product" && mkdir -p "$dir/product" &&
+    make -s O="$O" "$O/regress/rig/net/array" "$O/regress/rig/net/reservations.so" &&
     make -s O="$O" install DESTDIR="$(realpath "$dir/product")" prefix=/usr ||
     exit 1
 
