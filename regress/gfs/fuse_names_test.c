@@ -321,6 +321,42 @@ check_kept(void)
 	}
 }
 
+static void
+move_main(void *arg)
+{
+	move_name("a", "b");
+	changed = true;
+}
+
+/* The retry of a rename(2) sleeps between its LOOKUPs.  Returns the second. */
+static int
+sleep_in_retry(uint64_t us)
+{
+	int error;
+
+	put_name("a", S_IFDIR);
+	(void)find_node(ROOT, "a");
+	put_name("a", S_IFDIR);
+	EXPECT(ESTALE, RENAME, "a");
+	show_task(USER, 'S', 1);
+	(void)find_node(ROOT, "a");
+	changed = false;
+	ATF_REQUIRE(env_spawn(h.env, move_main, NULL, "move") != NULL);
+	env_sleep(h.env, us);
+	error = send_request(FUSE_LOOKUP, ROOT, "b");
+	env_sleep(h.env, TASK_FORGET_US + SECOND);
+	ATF_REQUIRE(changed);
+	return error;
+}
+
+/* The limit under "Contended rename" in gfs(5). */
+static void
+check_slept(void)
+{
+	ATF_CHECK_EQ(ENOENT, sleep_in_retry(SECOND / 10 - 1000));
+	ATF_CHECK_EQ(ESTALE, sleep_in_retry(SECOND / 5));
+}
+
 /* fuse_names.6: returns true if a moved directory keeps its FUSE node. */
 static bool
 is_offered(const char *name, bool retries)
@@ -413,6 +449,7 @@ HOST_CASE(other_calls)
 HOST_CASE(cached)
 HOST_CASE(replaced)
 HOST_CASE(kept)
+HOST_CASE(slept)
 HOST_CASE(offers)
 HOST_CASE(doubted)
 HOST_CASE(created)
@@ -424,6 +461,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cached);
 	ATF_TP_ADD_TC(tp, replaced);
 	ATF_TP_ADD_TC(tp, kept);
+	ATF_TP_ADD_TC(tp, slept);
 	ATF_TP_ADD_TC(tp, offers);
 	ATF_TP_ADD_TC(tp, doubted);
 	ATF_TP_ADD_TC(tp, created);

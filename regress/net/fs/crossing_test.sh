@@ -5,8 +5,8 @@
 # Proves that the kernel's caches do not break a call that races with another
 # node's change: chown(2) undoes no chmod(2), ACLs are never stale, and moved
 # directories give no ESTALE, except to several callers outside the mount's PID
-# namespace.  Also proves that changing a file clears its capabilities and
-# set-id bits as on a local file system.
+# namespace, and to a rename that lasts 0.1 s.  Also proves that changing a file
+# clears its capabilities and set-id bits as on a local file system.
 
 SRC=@SRC@
 O=@O@

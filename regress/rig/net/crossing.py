@@ -10,9 +10,11 @@ import random
 import struct
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 ANY: int = 2**32 - 1
+RETRY_SLEEP_S: float = 0.1  # "Contended rename" in gfs(5)
 random.seed(os.environ.get("TEST_SEED", "1"))
 
 
@@ -62,6 +64,7 @@ def chown(here: str, there: str) -> None:
 
 def move_or_list(root: str, rename: bool, may_be_stale: bool = False) -> None:
     old, new = (f"{root}/{p}/{i}" for i in [random.randrange(4)] for p in random.sample("ab", 2))
+    began = time.monotonic()
     try:
         if rename:
             os.rename(old, new)
@@ -70,9 +73,11 @@ def move_or_list(root: str, rename: bool, may_be_stale: bool = False) -> None:
     except FileNotFoundError:
         pass
     except OSError as e:
+        seconds = time.monotonic() - began
+        print(f"after {seconds:.3f} s: {e}")
+        may_be_stale |= rename and seconds >= RETRY_SLEEP_S
         if e.errno != errno.ESTALE or not may_be_stale:
             raise
-        print("excused:", e)
 
 
 def moves(*roots: str, may_be_stale: bool = False) -> None:
