@@ -16,6 +16,9 @@ O=@O@
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
 
+# One command upgrades all three nodes.
+ON_SECONDS=600
+
 # Each start of a service has a diary of its own.
 add_services() {
 	mkdir "$D/diaries"
