@@ -260,9 +260,9 @@ refuse_paused_guest() {
 	outdate_daemons
 	must beta 'virsh -q -c - suspend && echo >>/run/libvirt/qemu/vm.xml'
 	soon alpha 'clustershell health | grep "the guest is paused"'
-	must alpha '! clustershell --yes cluster upgrade >/run/said 2>&1 && cat /run/said &&
-	    grep -q "refused: the guest vm may not migrate: .*is paused.*service vm stop" /run/said &&
-	    ! grep "The plan" /run/said'
+	must alpha '! clustershell --yes cluster upgrade >/run/said 2>&1 && cat /run/said'
+	must alpha 'grep -q "refused: the guest vm may not migrate: .*is paused.*service vm stop" /run/said'
+	must alpha '! grep "The plan" /run/said'
 	must_all 'test ! -e /etc/cluster/upgrading'
 	must beta 'virsh -q -c - resume && echo >>/run/libvirt/qemu/vm.xml'
 	has_guest beta alpha
