@@ -17,6 +17,7 @@
 #   make uninstall       remove; use the same variables
 #   make html            the manuals with links, in build/html
 #   make dist            source archive, build/clusterd-VERSION.tar.gz (needs git)
+#   make print-version   the version of this build
 #   make help            the common targets
 #   make help-all        this list
 #
