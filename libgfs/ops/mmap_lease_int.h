@@ -48,6 +48,7 @@ struct lowering {
 	bool		 wanted;	/* a call waits for it */
 	bool		 holding;	/* an attempt runs */
 	bool		 unfinished;	/* mmap_lease_lower.8 */
+	bool		 resizes;	/* the last call of rule 3 does */
 	bool		 unanswered;	/* its task still sleeps */
 	bool		 orphaned;	/* fd has ended with its prober */
 	int		 fd;

@@ -235,14 +235,13 @@ make_attempt(struct mmap_lease *p)
 	return lowered && blocked;
 }
 
+/* A task that we cannot see may be only slow, so the fills wait for it. */
 static bool
 may_block_resize(const struct mmap_lease *p)
 {
 	struct task_watch w = { p->ip->sized.task, .step = STEP_SET_SIZE };
-	enum task_state state = lease_poll_task(p, &w);
 
-	return state == TASK_BUSY ||
-	    (state == TASK_UNSEEN && p->ip->sized.said_until != 0);
+	return p->lower.resizes && lease_poll_task(p, &w) == TASK_BUSY;
 }
 
 /* mmap_lease_lower.6, after a failed attempt. */
@@ -447,6 +446,7 @@ lower_keep_glock(struct mmap_lease *p)
 {
 	size_t got;
 
+	p->lower.resizes = true;
 	if (lease_awaits_thaw(p) || mmap_lease_lend(p, NULL, 0, 0, &got) != 0)
 		return;
 	/* mmap_lease.1: the first open for writing may have come meanwhile. */
@@ -459,6 +459,7 @@ lower_keep_glock(struct mmap_lease *p)
 void
 lower_end_resize(struct mmap_lease *p)
 {
+	p->lower.resizes = false;
 	if (!p->lower.unfinished)
 		return;
 	p->lower.unfinished = false;

@@ -559,13 +559,14 @@ outlast_loan(void)
 {
 	begin_truncation(TASK_BUSY);
 	block_call();
-	begin_truncation(TASK_UNSEEN);
-	block_call();
-	/* This task needs no page, so the fill must wait for the right size. */
-	begin_truncation(TASK_ASLEEP);
-	resize_there(10);
-	ATF_REQUIRE(env_spawn(vol_env(), finish_truncation, NULL, "task"));
-	send_page();
+	/* These tasks need no page, so the fill waits for the right size. */
+	for (int i = 0; i < 2; i++) {
+		begin_truncation(i == 0 ? TASK_ASLEEP : TASK_UNSEEN);
+		resize_there(10);
+		ATF_REQUIRE(
+		    env_spawn(vol_env(), finish_truncation, NULL, "task"));
+		send_page();
+	}
 }
 
 static void
