@@ -85,6 +85,7 @@ sim-soak-storage: $(O)/regress/sim
 	for p in '-W driver,storage -r' '-W driver,storage,watchdog,orphans -n 3' \
 	    '-W driver,storage,reserve -n 3' '-W driver,storage,reserve -n 4' \
 	    '-W driver,storage,forget -n 3' '-W driver,storage,forget -r' \
+	    '-W driver,storage,guests -n 3' '-W driver,storage,guests -r' \
 	    '-W driver,storage,reserve -r' '-W driver,storage,register -r' \
 	    '-W driver,storage,register -n 3' '-W storage,register -r'; do \
 		$(O)/regress/sim $$p -T 20 -s $(FIRST) -j $(JOBS) -k \
