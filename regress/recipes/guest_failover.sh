@@ -160,14 +160,14 @@ try_lost_source() {
 	await_failover
 	is_killed
 	"$L" heal alpha
-	wait "$mover"
+	wait "$mover" || tail -n 1 "$D/moved"
 	has_booted 1
 }
 
 try_lost_target() {
 	begin_copy
 	cut_power beta
-	wait "$mover"
+	wait "$mover" || tail -n 1 "$D/moved"
 	has_stayed
 	power_on beta
 }
