@@ -72,13 +72,13 @@ struct disk {
 	char	 path[PATH_MAX];
 	char	 kernel_name[32];
 	const char *split[2];		/* two paths that disagree, or NULL */
+	uint64_t users[CONF_NODES_MAX];	/* a reservation needs these keys */
 	bool	 map;			/* of multipathd */
 	bool	 registered;		/* by this incarnation, earlier */
 	bool	 shared;		/* its initiator has another key */
 	bool	 foreign;		/* another cluster uses it */
 	unsigned wait;			/* seconds, if the device sets them */
 	unsigned nusers;
-	uint64_t users[CONF_NODES_MAX];	/* a reservation needs these keys */
 	unsigned npaths;		/* those that are up come first */
 	struct path paths[DISK_PATHS_MAX];
 };

@@ -27,15 +27,15 @@
 
 struct machine {
 	uint16_t	 id;		/* i + 1, unless the test changes it */
+	bool		 unplugged;
+	bool		 no_disk;	/* cannot reach the quorum disk */
 	const struct conf *conf;	/* used at the next start */
 	uint64_t	 lacks;		/* missing features; likewise */
 	uint64_t	 watchdog_us;	/* watchdog timeout; likewise */
 	struct node	*node;		/* NULL: not running */
-	bool		 unplugged;
 	unsigned	 loss;		/* of what it receives, permille */
 	unsigned	 spared;	/* senders that this loss spares */
 	unsigned	 side;		/* it reaches only this side */
-	bool		 no_disk;	/* cannot reach the quorum disk */
 	struct action	*state;		/* its last ACT_STORE */
 	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
 	unsigned	 nentries;
@@ -47,10 +47,10 @@ struct machine {
 	bool		 keyless;	/* for devices with the agent "fence_scsi" */
 	enum fence_plug	 finding;	/* of its tests, unless PLUG_UNKNOWN */
 	uint32_t	 sound;		/* volumes without that finding */
-	bool		 incurable;	/* a registration keeps the finding */
 	int		 job;		/* the last from FENCE_CHECK on */
 	uint32_t	 job_req;
 	int		 failing_job, hanging_job;
+	bool		 incurable;	/* a registration keeps the finding */
 	bool		 unanswered;	/* for FENCE_SETTLE */
 	uint8_t		 start_overs;	/* the last code of ACT_STOPPED */
 	unsigned	 registrations;	/* ACT_UNFENCE */
