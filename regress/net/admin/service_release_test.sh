@@ -98,6 +98,8 @@ kills_body() {
 	soon alpha 'systemctl is-failed clusterd && ! systemctl is-active db'
 	has_address '' $V4
 	must alpha 'systemctl start clusterd'
+	# Until its failure timeout, beta shows the report of the dead daemon.
+	soon beta "[ \"\$(cat $D/starts.db)\" != '$starts' ]"
 	runs_once db beta
 	return_to_alpha
 	must alpha 'pkill -STOP -f "^clusterd: services" && rm /run/clusterd/services/db.held'
