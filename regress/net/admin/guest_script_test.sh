@@ -535,6 +535,7 @@ evidence_body() {
 	echo 'until grep -q domjobabort calls; do sleep 0.05; done; false' >on.migrate
 	echo "<domstatus state='paused' reason='migration'>" >/run/libvirt/qemu/web-1.xml
 	atf_check -s exit:11 -o ignore "$GUEST" send web-1 2 beta beta
+	atf_check timeout 60 sh -c 'until grep -q ^migrate calls; do sleep 0.1; done'
 	echo 110.00 0 >/proc/uptime
 	sends 2 1 'paused for 10 seconds'
 

@@ -107,8 +107,8 @@ check_guards() {
 	has_front beta 2
 
 	# A deleted record costs no guard, and comes back.
-	must beta "kill -STOP \$(pgrep -f '^clusterd: services') && rm $RECORD && systemctl daemon-reload &&
-	    systemctl cat db | grep zz-clusterd; status=\$?; kill -CONT \$(pgrep -f '^clusterd: services'); exit \$status"
+	must beta "kill -STOP \$(pgrep -of '^clusterd: services') && rm $RECORD && systemctl daemon-reload &&
+	    systemctl cat db | grep zz-clusterd; status=\$?; kill -CONT \$(pgrep -of '^clusterd: services'); exit \$status"
 	soon beta "grep unit=db.service $RECORD"
 }
 

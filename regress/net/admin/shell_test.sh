@@ -147,9 +147,9 @@ pauses_body() {
 	# A busy machine would prolong the pauses of an ordinary process.
 	urgent="chrt -f 10"
 	$urgent true || urgent=
-	atf_check $urgent $L sh beta -- sh -c 'for i in 1 2 3 4 5; do
-	    kill -STOP $0; sleep 0.3; kill -CONT $0; sleep 0.3; done' \
-	    "$(lab sh beta -- pgrep '^clusterd')"
+	# The daemon's children come and go, so each signal has its own search.
+	atf_check $urgent $L sh beta -- sh -ec 'for i in 1 2 3 4 5; do
+	    pkill -STOP ^clusterd; sleep 0.3; pkill -CONT ^clusterd; sleep 0.3; done'
 	[ "$(cs alpha status --json | jq .epoch)" = $epoch ] ||
 	    { cs alpha events; atf_fail "a short pause changed the view"; }
 }

@@ -53,9 +53,12 @@ start_release() {
 	shows alpha broken '.state == "failed"'
 }
 
-# Like a package, it restarts nothing.
+# Like a package, it restarts nothing, and renames each program into place.
 install_new() {
-	must "$1" "cp -r --remove-destination $D/new.d/usr / && systemctl daemon-reload"
+	must "$1" "cd $D/new.d && for f in usr/bin/* usr/sbin/*; do
+	    cp -P \$f /\$f.new && mv -f /\$f.new /\$f || exit; done &&
+	    cp -r --remove-destination \$(ls -d usr/* | grep -Evx 'usr/s?bin') /usr &&
+	    systemctl daemon-reload"
 }
 
 stop_and_forget() {

@@ -261,12 +261,18 @@ crowd_body() {
 crowd_cleanup() { cleanup; }
 
 # A program takes all the locks that a file can have.
+# The children of the fence process come and go.
+list_processes() {
+	on alpha 'ps -eo pid=,ppid=,comm=' | awk -v fence="$(on alpha 'pgrep -ox clusterd-fence')" \
+	    '$2 != fence && $3 ~ /clusterd|mount.gfs/ { print $1 }' | grep .
+}
+
 atf_test_case storm cleanup
 storm_head() { needs 300 mkfs.gfs2 python3; }
 storm_body() {
 	up plock-storm -n 2
 	mounted
-	"$L" sh alpha -- pgrep 'clusterd|mount.gfs' >before
+	list_processes >before || atf_fail "alpha has no processes"
 	locks alpha f storm >s 2>&1 &
 	eventually 120 grep -q held s || atf_fail "the storm: $(cat s)"
 	atf_check -o inline:'4096 ENOLCK\nENOLCK\nheld\n' cat s
@@ -283,7 +289,7 @@ storm_body() {
 	gives "" at alpha "pkill -9 -f 'f [s]torm'"
 	eventually 60 free beta f || atf_fail "the file stays locked"
 	gives "free" locks beta f test 0 0
-	atf_check -o file:before "$L" sh alpha -- pgrep 'clusterd|mount.gfs'
+	atf_check_equal "$(xargs <before)" "$(list_processes | xargs)"
 }
 storm_cleanup() { cleanup; }
 

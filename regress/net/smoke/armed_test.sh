@@ -39,7 +39,7 @@ watchdog_fence_body() {
 	# A machine that is reset says no goodbye.
 	processes="$(cat pid3) $(pgrep -P "$(cat pid3)")"
 	# shellcheck disable=SC2086 # a list of numbers
-	kill -STOP $processes && kill -KILL $processes
+	{ kill -STOP $processes; kill -KILL $processes; }
 	atf_check "$O/bin/clustershell" -s r1/control.sock lock job -- true
 	seen 1 'n3 is fenced after .*(watchdog)'
 }
