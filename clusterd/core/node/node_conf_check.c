@@ -349,30 +349,24 @@ has_new_device_key(const struct conf *c, char *why, size_t size)
 }
 
 static bool
-has_guest(const struct conf *c, char *why, size_t size)
+has_new_service_key(const struct conf *c, uint64_t features, char *why,
+    size_t size)
 {
 	for (unsigned i = 0; i < c->nservices; i++) {
-		if (!conf_service_is_guest(&c->services[i]))
-			continue;
-		(void)snprintf(why, size,
-		    "services.%s: guest needs clusterd 0.5.0, and a member "
-		    "runs an older version: upgrade all nodes first",
-		    c->services[i].name);
-		return true;
-	}
-	return false;
-}
+		const struct conf_service *s = &c->services[i];
+		const char *need;
 
-static bool
-has_failover(const struct conf *c, char *why, size_t size)
-{
-	for (unsigned i = 0; i < c->nservices; i++) {
-		if (c->services[i].failover == FAILOVER_POWER)
+		if ((features & FEATURE_0_5) == 0 && conf_service_is_guest(s))
+			need = "guest needs clusterd 0.5.0";
+		else if ((features & FEATURE_0_6) == 0 &&
+		    s->failover != FAILOVER_POWER)
+			need = "failover needs clusterd 0.6.0";
+		else
 			continue;
 		(void)snprintf(why, size,
-		    "services.%s: failover needs clusterd 0.6.0, and a member "
-		    "runs an older version: upgrade all nodes first",
-		    c->services[i].name);
+		    "services.%s: %s, and a member runs an older version: "
+		    "upgrade all nodes first",
+		    s->name, need);
 		return true;
 	}
 	return false;
@@ -392,10 +386,9 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	    has_new_key(now, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_0_5) == 0 &&
-	    (has_new_device_key(now, why, size) || has_guest(now, why, size)))
+	    has_new_device_key(now, why, size))
 		return false;
-	if (v != NULL && (v->features & FEATURE_0_6) == 0 &&
-	    has_failover(now, why, size))
+	if (v != NULL && has_new_service_key(now, v->features, why, size))
 		return false;
 	if (v != NULL && (v->features & FEATURE_PROVIDER) == 0 &&
 	    n->conf->provider.kind == PROVIDER_NONE &&
