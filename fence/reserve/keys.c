@@ -95,13 +95,15 @@ register_path(struct path *p, uint64_t key, uint64_t fresh)
 				       result;
 }
 
-/* mpathpersist may succeed although a path has not answered. */
+/* mpathpersist may use a silent path, and succeed without its answer. */
 static bool
 register_map(struct disk *d, uint64_t key, bool persist)
 {
-	const unsigned up = survey_count_paths(d, false);
+	unsigned up = survey_count_paths(d, false);
 	bool done;
 
+	for (const struct path *p = d->paths; p < d->paths + d->npaths; p++)
+		up += p->silent && p->fd != -1;
 	if (!outcome_open())
 		return disk_fail(d, NO_RECORD);
 	done = multipath_register(d, key, persist) &&

@@ -72,6 +72,18 @@ print_assumption(unsigned ndisks)
 		(void)fprintf(stderr, RESERVE_ASSUMPTION "\n", wait);
 }
 
+static void
+track_registrations(uint64_t key)
+{
+	if (outcome_track(RUN_DIR, key))
+		return;
+	(void)fprintf(stderr,
+	    "no key is registered, because no file can be created in " RUN_DIR
+	    ": %s: be root, and check df " RUN_DIR "\n",
+	    strerror(errno));
+	exit(1);
+}
+
 /* The agent. */
 
 struct request {
@@ -115,11 +127,8 @@ add_disk(struct request *r, char *value, bool registered)
 	(void)snprintf(d->name, sizeof(d->name), "volume %s", name);
 	(void)snprintf(table, sizeof(table), "%s:%s", r->cluster, name);
 	d->registered = registered;
-	if (d == disks && strcmp(r->action, "register") == 0 &&
-	    !outcome_track(RUN_DIR, r->key)) {
-		perror(RUN_DIR);
-		exit(1);
-	}
+	if (d == disks && strcmp(r->action, "register") == 0)
+		track_registrations(r->key);
 	if (strcmp(r->action, "check") == 0)
 		open_for_check(d, value);
 	else if (!disk_open(d, value, table))
@@ -263,8 +272,11 @@ serve_request(void)
 		usage();
 	for (unsigned i = 0; i < r.ndisks; i++)
 		preempt_configure(&disks[i], r.wait, r.lio);
-	if (strcmp(r.action, "on") == 0)
+	if (strcmp(r.action, "on") == 0) {
+		/* Only now: a read that hangs above must delay no mount. */
+		track_registrations(r.key);
 		return !run_exclusively(&r, keys_unfence);
+	}
 	if (strcmp(r.action, "check") == 0)
 		return (int)repair_check(disks, r.ndisks, r.key);
 	if (strcmp(r.action, "prepare") == 0)
@@ -379,7 +391,7 @@ main(int argc, char **argv)
 	if (victim == key)
 		usage();
 	if (verb == REGISTER)
-		(void)outcome_track(RUN_DIR, key);
+		track_registrations(key);
 	strlcpy(d->name, argv[4], sizeof(d->name));
 	if (!disk_open(d, argv[4], NULL))
 		return report(1);

@@ -2,14 +2,14 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Records whether a registration of a lost key may still reach a disk.
+ * Records whether a registration may still reach a disk.
  *
  * outcome.1  A file exists from before each command that can add a key until
  *            the disk has answered that command.
  * outcome.2  After a timeout, a lost path or a kill, no later answer removes
  *            the file.  Only a reboot does, as for a write (writes.h).
- * outcome.3  A run that may register holds a lock from its start, so that a
- *            repair also waits for an operator's command.
+ * outcome.3  A run that may register holds a lock, so that a repair and a mount
+ *            also wait for an operator's command.
  */
 
 #include <sys/file.h>

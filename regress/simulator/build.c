@@ -132,6 +132,14 @@ pick_release(const struct sim *s, unsigned node, const struct build *picked)
 	return k < NITEMS(releases) ? releases[k] : picked;
 }
 
+bool
+build_may_be_old(const struct sim *s)
+{
+	return s->mixed ||
+	    (s->seed % 4 == 0 &&
+		(world_is(s, WORLD_STORAGE) || world_is(s, WORLD_INTERRUPT)));
+}
+
 /*
  * A node starts: with the build it had, or after an upgrade, or back.  Some
  * runs end with all upgraded, others stay mixed.
@@ -145,9 +153,7 @@ build_pick(struct sim *s, unsigned node)
 	const struct build *was = n->build;
 
 	n->build = &build_this;
-	if (!s->mixed && s->seed % 4 == 0 &&
-	    (world_is(s, WORLD_STORAGE) || world_is(s, WORLD_INTERRUPT)) &&
-	    rng_below(&s->grng, 100) < 30)
+	if (!s->mixed && build_may_be_old(s) && rng_below(&s->grng, 100) < 30)
 		n->build = pick_release(s, node, &build_third);
 	if (s->mixed) {
 		if (rng_below(&s->grng, 100) < upgraded[s->seed % 4])

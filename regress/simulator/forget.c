@@ -12,6 +12,7 @@
  * array outlives the daemon, but we assume that it ends with its machine.
  *
  * INV_KEY  No fence succeeds while a registration of its victim is in flight.
+ *          If unfencing has sent it, that holds for a victim with a mount.
  * INV_CUT_OFF  No node reserves while a mount lacks its key on a path.
  */
 
@@ -23,6 +24,7 @@ enum step {
 	FG_ARRIVE,  /* a registration; req 0: its job has ended */
 	FG_PATHS,   /* the other paths get the key */
 	FG_TIMEOUT, /* of that job */
+	FG_UNFENCE, /* a late registration of unfencing arrives */
 	FG_ISOLATE,
 	FG_RESTART,
 	FG_NOTHING
@@ -83,7 +85,11 @@ forget_draw(struct sim *s)
 void
 forget_check_fence(struct sim *s, unsigned i)
 {
-	if (s->reserve->n[i].flying > 0)
+	const struct sim_client *mount = &s->nodes[i].clients[0];
+	const struct disk_user *u = &s->reserve->n[i];
+
+	if (u->flying > 0 ||
+	    (u->unfencing > 0 && node_on(s, i) && mount->open && mount->joined))
 		sim_fail(s, INV_KEY,
 		    "n%u is fenced, and its registration is in flight",
 		    s->nodes[i].id);
@@ -104,13 +110,14 @@ forget_end_session(struct sim *s, unsigned i)
 {
 	if (s->reserve == NULL)
 		return;
-	s->reserve->n[i].flying = 0;
+	s->reserve->n[i].flying = s->reserve->n[i].unfencing = 0;
 	s->reserve->n[i].unanswered = false;
 	for (unsigned k = 0; k < s->heap.n; k++) {
 		struct sim_event *e = s->heap.v[k].e;
 
 		if (e->type == SE_RESERVE && e->node == i &&
-		    (e->what == FG_ARRIVE || e->what == FG_PATHS))
+		    (e->what == FG_ARRIVE || e->what == FG_PATHS ||
+			e->what == FG_UNFENCE))
 			e->what = FG_NOTHING;
 	}
 }
@@ -167,6 +174,21 @@ send_registration(struct sim *s, const struct sim_event *job)
 		(void)plan(s, job, FG_ARRIVE, 20 * MS);
 	if (chance(s, 3))
 		reserve_lose_keys(s);
+}
+
+void
+forget_delay_unfencing(struct sim *s, unsigned i)
+{
+	const struct sim_event job = { .node = i };
+
+	/* Beside an earlier release no node is marked: clusterd-fencing(7). */
+	if (build_may_be_old(s) || !chance(s, 8))
+		return;
+	sim_trace(s, "the array holds an unfencing of n%u", s->nodes[i].id);
+	s->reserve->n[i].unfencing++;
+	s->reserve->n[i].unanswered = true;
+	(void)plan(s, &job, FG_UNFENCE, 40 * SEC);
+	(void)plan(s, &job, FG_ISOLATE, SEC);
 }
 
 static enum fence_plug
@@ -255,6 +277,11 @@ forget_event(struct sim *s, const struct sim_event *e)
 		if (done)
 			u->stale = PLUG_UNKNOWN;
 		answer(s, e, done ? PLUG_ON : PLUG_UNKNOWN);
+	} else if (e->what == FG_UNFENCE) {
+		u->unfencing--;
+		u->partial |= !u->key;
+		u->key = true;
+		u->missed = 0;
 	} else if (e->what == FG_TIMEOUT) {
 		answer(s, e, PLUG_UNKNOWN);
 	} else if (s->phase == PH_FAULTS)

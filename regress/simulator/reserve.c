@@ -386,6 +386,8 @@ done(struct sim *s, const struct sim_event *e)
 		ev.proof = FENCE_FABRIC;
 		if (e->ok && (same || chance(s, 50)))
 			on(s, e->node);
+		if (same)
+			forget_delay_unfencing(s, e->node);
 		break;
 	default:
 		ev.type = EV_FENCE_TESTED;

@@ -32,7 +32,8 @@ struct disk_user {
 	uint64_t users; /* bit set: lockspace users at that time */
 	/* forget.c */
 	unsigned flying; /* registrations that have not reached the array */
-	bool unanswered; /* one of them, since the last reboot */
+	unsigned unfencing; /* the same, but from outside a repair */
+	bool unanswered; /* one of either, since the last reboot */
 	bool partial;	 /* the key is listed, but is missing on a path */
 };
 
@@ -56,6 +57,8 @@ bool	 reserve_sees_mount(const struct sim *, unsigned node, unsigned member);
 void	 forget_draw(struct sim *);
 /* ACT_FENCE_TEST, with FENCE_CHECK or a later code. */
 void	 forget_start_job(struct sim *, unsigned node, const struct action *);
+/* At the end of an unfencing, one of its commands may stay in the array. */
+void	 forget_delay_unfencing(struct sim *, unsigned node);
 /* The last loss of keys is a fault until it is repaired. */
 bool	 forget_is_repaired(const struct sim *);
 void	 forget_event(struct sim *, const struct sim_event *);

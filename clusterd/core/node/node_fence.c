@@ -266,6 +266,8 @@ node_fence_event(struct node *n, const struct event *ev)
 	node_key_observe(n, ev);
 	if (ev->type == EV_FENCE_TESTED)
 		node_repair_observe(n, ev, text);
+	else if (ev->type == EV_UNFENCED)
+		node_repair_doubt_outcome(n);
 }
 
 /* Returns false for an entry whose machine is known to be harmless. */

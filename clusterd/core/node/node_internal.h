@@ -111,9 +111,10 @@ struct key_repair {
 	uint64_t	 told;		/* those that have reported an outcome, */
 	uint64_t	 unknown;	/* and do not know it */
 	bool		 unsettled;	/* our registration may be in flight */
-	bool		 asked;		/* FENCE_SETTLE, since the last check */
+	bool		 asked;		/* FENCE_SETTLE, for node_repair.9 */
 	bool		 keyless;	/* node_repair.8 */
 	unsigned	 tries;		/* of FENCE_SETTLE, without a result */
+	unsigned	 in_flight;	/* our reports in this view */
 	bool		 recalled;	/* the state file has had a mark */
 	uint32_t	 req, last;
 	enum fence_action job;		/* that runs, or 0 */
@@ -260,6 +261,10 @@ void	 node_repair_timer(struct node *);
 uint64_t node_repair_deadline(const struct node *);
 /* May a member be in the middle of its registration (node_repair.7)? */
 bool	 node_repair_is_busy(const struct node *);
+/* This node may have sent a registration outside a round. */
+void	 node_repair_doubt_outcome(struct node *);
+/* Could that registration still undo a fence of this node? */
+bool	 node_repair_bars_mounts(const struct node *);
 /* A member that does not know the outcome of its registration, or 0. */
 uint16_t node_repair_find_unknown(const struct node *);
 /* These read and write the state file's bit (node_repair.6). */

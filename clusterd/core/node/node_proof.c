@@ -165,7 +165,8 @@ node_proof_deadline(const struct node *n)
 	const struct access_proof *p = &n->proof;
 	uint32_t waiting;
 
-	if (n->state != NODE_RUNNING || p->req != 0 || lspace_frozen(n->lspace))
+	if (n->state != NODE_RUNNING || p->req != 0 ||
+	    lspace_frozen(n->lspace) || node_repair_bars_mounts(n))
 		return UINT64_MAX;
 	waiting = lspace_list_unproven(n->lspace);
 	if ((waiting & (p->singly | ~p->blocked)) != 0)

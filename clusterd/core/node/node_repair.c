@@ -26,6 +26,9 @@
  * node_repair.8  A sighting (node_key.1) is harmless if our registration begins
  *     after it, or runs: we were a member, and have been marked since.  After a
  *     failure we keep the mark for that, while a disk is unreserved.
+ * node_repair.9  Unfencing and an operator register outside any round.  So the
+ *     driver is asked after each unfencing and each check, and no mount begins
+ *     until the outcome is known, or our mark is delivered.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -79,6 +82,7 @@ order_report(struct node *n, enum repair_step step, bool ok)
 
 	if (!can_report(n))
 		return;
+	n->repair.in_flight++;
 	wbuf_init(&w, 32);
 	wbuf_u8(&w, FM_REPAIR);
 	wbuf_u16(&w, 0);
@@ -150,6 +154,19 @@ node_repair_is_busy(const struct node *n)
 		    is_unsettled(n, v->members[i].node))
 			return true;
 	return false;
+}
+
+/* node_repair.9.  An earlier report of ours may still clear the mark. */
+bool
+node_repair_bars_mounts(const struct node *n)
+{
+	const struct key_repair *r = &n->repair;
+
+	return (r->view.features & FEATURE_0_6) != 0 &&
+	    (!r->asked ||
+		(r->unsettled &&
+		    (r->in_flight > 0 ||
+			!fencing_has_mark(n->fencing, n->self))));
 }
 
 uint16_t
@@ -224,6 +241,18 @@ finish_step(struct node *n, bool ok, const char *text)
 		order_report(n, r->step, ok);
 }
 
+/* node_repair.9.  A running query is older than the registration. */
+void
+node_repair_doubt_outcome(struct node *n)
+{
+	struct key_repair *r = &n->repair;
+
+	if (r->job == FENCE_SETTLE)
+		r->job = 0;
+	r->asked = false;
+	r->settle_at = n->now;
+}
+
 /* node_repair.1 */
 static void
 finish_check(struct node *n, enum fence_plug found)
@@ -231,9 +260,7 @@ finish_check(struct node *n, enum fence_plug found)
 	struct key_repair *r = &n->repair;
 
 	r->check_at = n->now + CHECK_US;
-	/* An operator may have registered meanwhile. */
-	r->asked = false;
-	r->settle_at = n->now;
+	node_repair_doubt_outcome(n);
 	if (found == PLUG_UNKNOWN)
 		return;
 	r->keyless &= found == PLUG_UNSAFE;
@@ -280,7 +307,9 @@ finish_settle(struct node *n, enum fence_plug plug)
 	r->tries = plug == PLUG_ON || plug == PLUG_UNSAFE ? 0 : r->tries + 1;
 	r->settle_at = n->now + (r->tries < BUSY_TRIES ? BUSY_US : CHECK_US);
 	if (r->tries == 0 ||
-	    (r->tries >= BUSY_TRIES && is_unsettled(n, n->self)))
+	    (r->tries >= BUSY_TRIES &&
+		(is_unsettled(n, n->self) ||
+		    lspace_list_unproven(n->lspace) != 0)))
 		report_outcome(n, plug == PLUG_ON);
 }
 
@@ -436,6 +465,7 @@ take_report(struct node *n, const struct view *v, const struct note *note)
 	if (type != FM_REPAIR || !rbuf_done(&in) || epoch != v->epoch ||
 	    m == NULL)
 		return;
+	r->in_flight -= m->node == n->self && r->in_flight > 0;
 	bit = UINT64_C(1) << (m - v->members);
 	if (step == REPAIR_OUTCOME)
 		take_outcome(n, m->node, bit, ok);
@@ -466,7 +496,7 @@ node_repair_note(struct node *n, const struct note *note)
 	if (note->type == NOTE_VIEW && note->view->primary) {
 		r->view = *note->view;
 		r->synced = r->ended = false;
-		r->told = r->unknown = r->settle_at = 0;
+		r->told = r->unknown = r->settle_at = r->in_flight = 0;
 		enter_step(n, REPAIR_IDLE);
 	} else if (note->type == NOTE_VIEW || note->type == NOTE_WEDGE) {
 		r->ended = true;

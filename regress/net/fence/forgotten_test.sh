@@ -135,6 +135,25 @@ late_body() {
 }
 late_cleanup() { cleanup; }
 
+# The first registration of a starting daemon times out, and the next one passes.
+atf_test_case late_start cleanup
+late_start_body() {
+	start_cluster forgotten-start 3
+	fence_node gamma
+	late=$K/late.$(path_of gamma)
+	: >"$late"
+	lab start gamma || atf_fail "gamma does not start"
+	eventually 120 test -s "$late" || atf_fail "gamma does not register"
+	rm "$late"
+	await_mount gamma
+	lab loss gamma 100 || atf_fail "gamma keeps its network"
+	says alpha 'gamma: attempt . failed.*may still reach the disks'
+	atf_check test -e "$K/key.$(path_of gamma)"
+	atf_check -s exit:1 -e 'match:no key is registered' "$L" sh beta -- unshare -m sh -c \
+	    "mount -t tmpfs -o ro none /run && $O/sbin/clusterd-reserve register demo 2 $(cat "$D/loop")"
+}
+late_start_cleanup() { cleanup; }
+
 # The peer dies in the middle of a repair, so the survivor is exposed.
 atf_test_case interrupted cleanup
 interrupted_body() {
@@ -167,6 +186,7 @@ atf_init_test_cases() {
 	atf_add_test_case pair
 	atf_add_test_case absent
 	atf_add_test_case late
+	atf_add_test_case late_start
 	atf_add_test_case interrupted
 	atf_add_test_case cause
 }

@@ -638,6 +638,33 @@ SCSI_ONLY(outcome)
 	ATF_CHECK_EQ(PROOF_UNKNOWN, outcome_judge());
 }
 
+/* A disk that is not ready has answered, and leaves no doubt. */
+BOTH_PROTOCOLS(outcome_of_refusal)
+{
+	ATF_REQUIRE(outcome_track(".", KEY(nvme)));
+	for (unsigned at = 0; at < 40; at++) {
+		array_reset(nvme, 0, 1, 1);
+		array.fault = FAULT_ERROR;
+		array.fault_at = at;
+		(void)unfence(A);
+	}
+	ATF_CHECK_EQ(PROOF_PASSED, outcome_judge());
+}
+
+/* mpathpersist sends nothing on a path that is down, unlike on a silent one. */
+SCSI_ONLY(outcome_of_map)
+{
+	ATF_REQUIRE(outcome_track(".", KEY(A)));
+	for (unsigned silent = 0; silent < 2; silent++) {
+		array_reset(false, 0, 2, 1);
+		array.hosts[A].sessions[1].down = !silent;
+		array.hosts[A].sessions[1].dead = silent;
+		ATF_CHECK(unfence(A));
+		ATF_CHECK_EQ(silent ? PROOF_UNSAFE : PROOF_PASSED,
+		    outcome_judge());
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, two_disks);
@@ -674,5 +701,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, repair);
 	ATF_TP_ADD_TC(tp, repair_paths);
 	ATF_TP_ADD_TC(tp, outcome);
+	ATF_TP_ADD_TC(tp, outcome_of_refusal);
+	ATF_TP_ADD_TC(tp, outcome_of_map);
 	return atf_no_error();
 }

@@ -102,6 +102,14 @@ fences_victim(struct site *s)
 	return false;
 }
 
+static bool
+has_mounted(const struct site *s)
+{
+	const struct node *victim = s->m[VICTIM].node;
+
+	return lspace_used_by(s->m[0].node->lspace, victim->self, victim->inc);
+}
+
 static void
 check_unharmed(const struct site *s)
 {
@@ -365,6 +373,102 @@ CASE(unanswered_by_hand)
 	site_free(s);
 }
 
+/* The first attempt times out.  The driver then answers at once, or late. */
+CASE(unanswered_at_start)
+{
+	for (unsigned late = 0; late < 2; late++) {
+		struct site *s = start_site(ALL);
+		struct machine *victim = &s->m[VICTIM];
+
+		s->unfences_fail = true;
+		restart(s, BIT(VICTIM), ALL);
+		site_join(s, VICTIM, "a", true);
+		victim->unanswered = true;
+		victim->hanging_job = late ? FENCE_SETTLE : 0;
+		s->unfences_fail = false;
+		site_run(s, 5 * SECOND);
+		SITE_REQUIRE(s, unfence_done(victim->node->unfence));
+		ATF_CHECK_EQ(!late, has_mounted(s));
+		victim->hanging_job = 0;
+		if (late)
+			site_finish_job(s, VICTIM);
+		site_run(s, SECOND);
+		ATF_CHECK(has_mounted(s) && !fences_victim(s));
+		site_free(s);
+	}
+}
+
+/* The answer to a query from before the registration is no proof. */
+CASE(early_query)
+{
+	struct site *s = start_site(ALL);
+	struct machine *victim = &s->m[VICTIM];
+	struct event early = { .type = EV_FENCE_TESTED,
+		.ok = true,
+		.plug = PLUG_ON };
+
+	s->unfences_fail = true;
+	victim->hanging_job = FENCE_SETTLE;
+	restart(s, BIT(VICTIM), ALL);
+	site_join(s, VICTIM, "a", true);
+	early.req = victim->job_req;
+	s->unfences_fail = false;
+	site_run(s, 5 * SECOND);
+	victim->hanging_job = FENCE_CHECK;
+	site_event(s, VICTIM, &early);
+	site_run(s, SECOND);
+	ATF_CHECK(unfence_done(victim->node->unfence) && !has_mounted(s));
+	site_free(s);
+}
+
+/* The network delays two reports: the first clears the mark again. */
+CASE(clearing_in_flight)
+{
+	struct site *s = start_site(ALL);
+	struct machine *victim = &s->m[VICTIM];
+
+	victim->unanswered = true;
+	site_run(s, PERIOD);
+	site_plug(s, BIT(VICTIM), false);
+	for (unsigned i = 0; i < 2; i++) {
+		victim->unanswered = i == 1;
+		site_event(s, VICTIM, &(struct event){ .type = EV_UNFENCED });
+		site_run(s, 10 * MS);
+	}
+	ATF_CHECK(node_repair_bars_mounts(victim->node));
+	site_plug(s, BIT(VICTIM), true);
+	site_run(s, SECOND);
+	ATF_CHECK(!node_repair_bars_mounts(victim->node));
+	site_free(s);
+}
+
+/* An operator's command that never ends delays a mount only for a while. */
+CASE(endless_registration)
+{
+	struct site *s = start_site(ALL);
+
+	s->m[VICTIM].failing_job = FENCE_SETTLE;
+	restart(s, BIT(VICTIM), ALL);
+	site_join(s, VICTIM, "a", true);
+	site_run(s, 2 * PERIOD);
+	ATF_CHECK(has_mounted(s) && !fences_victim(s));
+	site_free(s);
+}
+
+/* The stored length of a lease is odd with some timeouts, and is no mark. */
+CASE(odd_lease)
+{
+	struct site *s = start_site(ALL);
+
+	for (uint32_t ms = 1001; ms < 1300; ms++) {
+		struct member_stored stored = { .words = ms * 875 };
+
+		node_repair_store(s->m[0].node, &stored);
+		ATF_REQUIRE_EQ(ms * 875, stored.words);
+	}
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, keys_return);
@@ -381,5 +485,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, switch_reboots);
 	ATF_TP_ADD_TC(tp, failed_registration);
 	ATF_TP_ADD_TC(tp, unanswered_by_hand);
+	ATF_TP_ADD_TC(tp, unanswered_at_start);
+	ATF_TP_ADD_TC(tp, early_query);
+	ATF_TP_ADD_TC(tp, clearing_in_flight);
+	ATF_TP_ADD_TC(tp, endless_registration);
+	ATF_TP_ADD_TC(tp, odd_lease);
 	return atf_no_error();
 }

@@ -848,6 +848,29 @@ ATF_TC_BODY(winner_on_one_disk, tc)
 	}
 }
 
+/* node_key.5: a key on a disk where we have never registered shows no winner. */
+ATF_TC_WITHOUT_HEAD(key_on_added_disk);
+ATF_TC_BODY(key_on_added_disk, tc)
+{
+	struct site *s = start_site(ALL, "a");
+
+	mount(s, 0, "a");
+	s->unfences_fail = true;
+	reload(s, ALL, "ab");
+	site_plug(s, ALL, false);
+	site_run(s, PATIENCE);
+	s->m[0].keyless = s->m[1].keyless = s->m[2].keyless = true;
+	s->m[2].kept = BIT(1);
+	site_event(s, 0,
+	    &(struct event){ .type = EV_FENCE_TESTED,
+		.req = OWN_KEY_REQ,
+		.ok = true,
+		.plug = PLUG_CUT });
+	site_run(s, PATIENCE);
+	ATF_CHECK(s->m[0].node->key.excused && has_mount(s, 0));
+	site_free(s);
+}
+
 /* node_key.5: an interrupted query is repeated, and decides nothing. */
 ATF_TC_WITHOUT_HEAD(interrupted_poll);
 ATF_TC_BODY(interrupted_poll, tc)
@@ -891,6 +914,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, sighting_without_quorum);
 	ATF_TP_ADD_TC(tp, sighting_before_outage);
 	ATF_TP_ADD_TC(tp, winner_on_one_disk);
+	ATF_TP_ADD_TC(tp, key_on_added_disk);
 	ATF_TP_ADD_TC(tp, interrupted_poll);
 	return atf_no_error();
 }
