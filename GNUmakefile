@@ -41,6 +41,7 @@
 #   make check-kernels   file operations on Linux 6.1, 6.12, host (KERNELS="6.1 host")
 #   make check-systems   Debian 13, EL 9, flags, other CPUs (SYSTEMS="debian13 machines")
 #   make check-recipes   iSCSI, libvirt, Samba, NFS and containers (RECIPES="nfs")
+#   make check-stock     README's path on booted Debian 13 machines (STEPS="reboot")
 #   make deps-scsi       install the packages for check-scsi and soak-fence DRIVER=scsi
 #   make mutants         check that the tests catch every planted bug
 #   make mutants-mounted ... and those that need real mounts, as root
@@ -133,6 +134,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
 	   $(call wants,kernels,check-kernels) \
 	   $(call wants,systems,check-systems) \
+	   $(call wants,stock,check-stock) \
 	   $(call wants,format,format format-check) \
 	   $(filter lint fuzz model deb rpm html,$(MAKECMDGOALS))
 DEPS	= CC='$(CC)' CPPFLAGS='$(subst ','\'',$(CPPFLAGS))' CFLAGS='$(subst ','\'',$(CFLAGS))' \

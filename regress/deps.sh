@@ -13,7 +13,7 @@
 #   check    test, and mandoc
 #   rest     check, lint, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
-#   vm, qemu, array, two, programs, html
+#   vm, qemu, array, two, programs, html, stock
 #            the tools of one make target each
 #
 # deps.sh -l: prints the linker flag of each missing library.
@@ -143,6 +143,9 @@ optional() {
 		    targetcli-fb uidmap curl e2fsprogs haproxy redis-server \
 		    openssh-server virtinst ovmf ;;
 	systems:apt-get) echo debootstrap ;;
+	stock:apt-get)
+		echo binutils debootstrap e2fsprogs git iproute2 openssh-client \
+		    postgresql-client psmisc qemu-utils socat ;;
 	esac
 }
 
@@ -150,7 +153,7 @@ optional() {
 expand() {
 	echo "$1"
 	case $1 in
-	build | clients | format | gateway | guest | html | lab | provider) set -- ;;
+	build | clients | format | gateway | guest | html | lab | provider | stock) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway provider ;;
 	array | demo | programs | qemu | two | vm) set -- run lab ;;

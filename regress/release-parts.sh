@@ -32,6 +32,7 @@ done
 for each in $recipes; do
 	part "recipe-$each" make check-recipes RECIPES="$each"
 done
+part stock make check-stock
 for each in $simulations; do
 	part "$each" make_parallel "$each" FIRST="$TEST_SEED" SEEDS=500
 done
