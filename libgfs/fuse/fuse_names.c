@@ -30,6 +30,8 @@
  * fuse_names.7  All tasks outside our PID namespace are task 0, and nfsd checks
  *     permissions between its two LOOKUPs.  So their calls are always in doubt.
  *     nfsd does not retry, but makes its client do so after ETIMEDOUT.
+ * fuse_names.8  ENOENT may only make the kernel drop its entry, and repeat the
+ *     LOOKUP.  That LOOKUP still belongs to the retry: the name may be back.
  */
 
 #include <errno.h>
@@ -54,7 +56,6 @@ struct keeper {
 	struct fuse_task *task; /* NULL: the call has ended */
 	struct namei_kept kept;
 	struct task_watch watch;
-	unsigned lookups;
 	struct waitq wq;
 };
 
@@ -126,8 +127,8 @@ set_attempt(struct fuse_task *t, enum attempt attempt)
 	}
 	t->keeper = NULL;
 	t->attempt = attempt;
-	t->repeats = false;
-	t->offered = 0;
+	t->repeats = t->overdue = false;
+	t->offered = t->lookups = 0;
 	if (attempt == ATTEMPT_REFUSED ||
 	    (attempt == ATTEMPT_FIRST && t->id != 0))
 		t->closed = t->count;
@@ -140,6 +141,17 @@ expect_retry(struct fuse_task *t, struct fuse_name first,
 	set_attempt(t, ATTEMPT_REFUSED);
 	t->names[0] = first;
 	t->names[1] = second;
+}
+
+/* Before a refusal: the kernel has no third attempt. */
+static void
+report_overdue(struct fuse_host *h, const struct fuse_task *t)
+{
+	if (t->overdue && t->id != 0)
+		gfs_log(h->fs,
+		    "thread %u may get ESTALE, because its retry of a rename or "
+		    "removal was too slow, and the name has changed again",
+		    t->id);
 }
 
 static bool
@@ -196,8 +208,10 @@ keeper_main(void *arg)
 		if (k->task != NULL && may_be_in_call(k))
 			seen = now;
 	}
-	if (k->task != NULL)
+	if (k->task != NULL) {
 		k->task->keeper = NULL;
+		k->task->overdue = true;
+	}
 	namei_end_keep(&k->kept);
 	free(k);
 	h->parked--;
@@ -237,8 +251,10 @@ begin_retry(struct fuse_lookup *l)
 	struct fuse_host *h = host(l->req);
 	struct fuse_task *t = l->task;
 	struct ginode *dir = directory_of(h, &l->name), *other, *ip;
+	const int error = gfs_lookup(dir, l->text, &ip);
 
-	if (gfs_lookup(dir, l->text, &ip) != 0)
+	l->missing = error == ENOENT;
+	if (error != 0)
 		return;
 	other = directory_of(h, &t->names[1]);
 	other = gfs_ihold(other != NULL ? other : dir);
@@ -378,6 +394,19 @@ find_conflict(const struct fuse_lookup *l, const struct ginode *ip)
 	return conflicts_with_cache(l, ip) ? &l->name : NULL;
 }
 
+/* fuse_names.8 */
+static void
+resume_retry(struct fuse_lookup *l, struct fuse_task *t)
+{
+	const struct answer *a = answer_at(t, 0, t->closed);
+
+	l->resumes = a != NULL && a->ended_retry && !a->checked &&
+	    is_same_name(&a->name, &l->name) &&
+	    l->began - a->given < TASK_FORGET_US;
+	if (l->resumes)
+		set_attempt(t, ATTEMPT_REFUSED);
+}
+
 void
 fuse_names_begin(struct fuse_lookup *l, fuse_req_t req, fuse_ino_t parent,
     const char *name)
@@ -392,9 +421,11 @@ fuse_names_begin(struct fuse_lookup *l, fuse_req_t req, fuse_ino_t parent,
 	l->name = make_name(parent, name);
 	l->first_stamp = dentry_lease_stamp(inode(req, parent));
 	l->task = t = enter_task(h, l->began);
-	if (t != NULL && t->keeper != NULL && t->id != 0 &&
-	    ++t->keeper->lookups == CALL_LOOKUPS)
+	if (t != NULL && (t->keeper != NULL || t->overdue) && t->id != 0 &&
+	    ++t->lookups == CALL_LOOKUPS)
 		set_attempt(t, ATTEMPT_SECOND);
+	if (t != NULL && t->id != 0)
+		resume_retry(l, t);
 	l->retries = fuse_names_is_retrying();
 	if (t == NULL || t->attempt != ATTEMPT_REFUSED)
 		return;
@@ -412,10 +443,10 @@ fuse_names_lookup(struct fuse_lookup *l, struct ginode **ip)
 	struct fnode *dir = fnode_of(h, l->name.parent);
 	struct fuse_caller *c = env_caller();
 	const struct fuse_name *first;
-	int error = l->refused ?
-	    ESTALE :
-	    fuse_retry_lookup(l->req, dir->ip, l->text, ip);
+	int error = l->refused ? ESTALE : ENOENT;
 
+	if (!l->refused && !l->missing)
+		error = fuse_retry_lookup(l->req, dir->ip, l->text, ip);
 	if (l->task == NULL)
 		return error;
 	l->stamp = c->renamed ? l->first_stamp : dentry_lease_stamp(dir->ip);
@@ -429,6 +460,7 @@ fuse_names_lookup(struct fuse_lookup *l, struct ginode **ip)
 		return 0;
 	}
 	l->refused = true;
+	report_overdue(h, l->task);
 	expect_retry(l->task, *first, l->name);
 	gfs_iput(*ip);
 	dentry_lease_watch(dir->ip); /* fuse_names.3 */
@@ -450,6 +482,7 @@ fuse_names_finish(struct fuse_lookup *l, struct fnode *n, int error)
 	struct fuse_task *t = l->task;
 	struct answer *a;
 	uint64_t stamp;
+	bool ends;
 
 	if (t == NULL)
 		return error;
@@ -457,22 +490,25 @@ fuse_names_finish(struct fuse_lookup *l, struct fnode *n, int error)
 	if (l->refused)
 		return refusal_error(h);
 	/* The call ends, unless the target of a rename is missing. */
-	if (error != 0 &&
+	ends = error != 0 &&
 	    (t->attempt == ATTEMPT_REFUSED ||
 		(t->attempt == ATTEMPT_SECOND &&
-		    is_same_name(&l->name, &t->names[0]))))
+		    is_same_name(&l->name, &t->names[0])));
+	if (ends)
 		end_call(t, &l->name);
 	if (error != 0 && error != ENOENT)
 		return error;
 	a = answer_at(t, 0, t->closed);
 	if (n != NULL && n->task == t->id && t->id != 0) {
+		report_overdue(h, t);
 		expect_retry(t, a != NULL ? a->name : l->name, l->name);
 		t->offered = fnode_id(h, n); /* fuse_names.6 */
 	} else if (a != NULL && t->id != 0 && is_same_name(&a->name, &l->name))
 		t->count--; /* the kernel has dropped that answer */
 	a = &t->ring[t->count++ % t->size];
 	*a = (struct answer){ l->name, .seen.known = true, .given = t->active,
-		.stamp = l->stamp, .epoch = l->epoch };
+		.stamp = l->stamp, .epoch = l->epoch,
+		.ended_retry = ends && !l->resumes };
 	if (n == NULL)
 		return error;
 	a->seen = (struct namei_seen){ true, n->ip->addr, n->ip->formal };
@@ -566,6 +602,7 @@ finish_change(struct fuse_host *h, struct fuse_task *t,
 		end_call(t, &names[0]);
 		return error;
 	}
+	report_overdue(h, t);
 	expect_retry(t, names[0], names[1]);
 	return directory_of(h, &names[0])->gone ||
 		directory_of(h, &names[1])->gone ?

@@ -20,6 +20,8 @@ struct fuse_lookup {
 	uint64_t	 stamp;		/* when the name was read */
 	uint32_t	 epoch;		/* of the directory then */
 	bool		 retries;	/* the call is in its second attempt */
+	bool		 resumes;	/* fuse_names.8 */
+	bool		 missing;	/* the retry has found no inode */
 	bool		 refused;
 };
 

@@ -29,6 +29,7 @@ struct answer {
 	uint32_t	 epoch;		/* of the directory */
 	bool		 is_dir;
 	bool		 checked;	/* a GETATTR has followed */
+	bool		 ended_retry;	/* fuse_names.8 */
 };
 
 enum attempt {
@@ -53,6 +54,8 @@ struct fuse_task {
 	unsigned	 credit;	/* requests, for fuse_retry.c */
 	struct fuse_name names[2];	/* of the refused call */
 	bool		 repeats;	/* fuse_names.3: names[1] */
+	bool		 overdue;	/* its keeper has timed out */
+	uint8_t		 lookups;	/* since its keeper began */
 	uint64_t	 offered;	/* fuse_names.6: a node id, or 0 */
 	struct keeper	*keeper;	/* fuse_names.5; or NULL */
 

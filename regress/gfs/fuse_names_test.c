@@ -36,6 +36,7 @@ struct fuse_req {
 static struct fuse_host h;
 static struct fuse_req last;
 static uint32_t sender = USER;
+static unsigned warnings;
 static bool in_mkdir; /* the sender's system call */
 static bool changed;  /* change_main() has finished */
 
@@ -349,12 +350,46 @@ sleep_in_retry(uint64_t us)
 	return error;
 }
 
+static void
+count_warning(void *arg, const char *line)
+{
+	warnings += strstr(line, "thread 10 may get ESTALE") != NULL;
+}
+
 /* The limit under "Contended rename" in gfs(5). */
 static void
 check_slept(void)
 {
+	h.fs->logfn = count_warning;
 	ATF_CHECK_EQ(ENOENT, sleep_in_retry(SECOND / 10 - 1000));
+	ATF_CHECK_EQ(0, warnings);
+	EXPECT(ENOENT, LOOKUP, "a"); /* that ends the call */
 	ATF_CHECK_EQ(ESTALE, sleep_in_retry(SECOND / 5));
+	ATF_CHECK_EQ(1, warnings);
+}
+
+/* fuse_names.8.  After a GETATTR, or a second ENOENT, it is a new call. */
+static void
+check_returned(void)
+{
+	for (unsigned way = 0; way < 3; way++) {
+		lose_race();
+		EXPECT(ESTALE, LOOKUP, "b");
+		EXPECT(0, GETATTR, NULL);
+		EXPECT(ENOENT, LOOKUP, "a");
+		if (way == 1)
+			EXPECT(0, GETATTR, NULL);
+		if (way == 2)
+			EXPECT(ENOENT, LOOKUP, "a");
+		move_name("b", "a");
+		EXPECT(0, LOOKUP, "a");
+		changed = false;
+		ATF_REQUIRE(env_spawn(h.env, move_main, NULL, "move") != NULL);
+		env_sleep(h.env, MOMENT_US);
+		EXPECT(way == 0 ? ENOENT : ESTALE, LOOKUP, "b");
+		env_sleep(h.env, 10UL * SECOND);
+		ATF_REQUIRE(changed);
+	}
 }
 
 /* fuse_names.6: returns true if a moved directory keeps its FUSE node. */
@@ -450,6 +485,7 @@ HOST_CASE(cached)
 HOST_CASE(replaced)
 HOST_CASE(kept)
 HOST_CASE(slept)
+HOST_CASE(returned)
 HOST_CASE(offers)
 HOST_CASE(doubted)
 HOST_CASE(created)
@@ -462,6 +498,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, replaced);
 	ATF_TP_ADD_TC(tp, kept);
 	ATF_TP_ADD_TC(tp, slept);
+	ATF_TP_ADD_TC(tp, returned);
 	ATF_TP_ADD_TC(tp, offers);
 	ATF_TP_ADD_TC(tp, doubted);
 	ATF_TP_ADD_TC(tp, created);

@@ -5,8 +5,8 @@
 # Proves that the kernel's caches do not break a call that races with another
 # node's change: chown(2) undoes no chmod(2), ACLs are never stale, and moved
 # directories give no ESTALE, except to several callers outside the mount's PID
-# namespace, and to a rename that lasts 0.1 s.  Also proves that changing a file
-# clears its capabilities and set-id bits as on a local file system.
+# namespace, and to a rename whose retry the mount logs as too slow.  Also proves that
+# changing a file clears its capabilities and set-id bits as on a local file system.
 
 SRC=@SRC@
 O=@O@
@@ -32,8 +32,8 @@ inside() {
 }
 
 moves_inside() {
-	inside alpha sh -c "$PY moves $A" &
-	inside beta sh -c "$PY moves $B"
+	inside alpha sh -c "NODE_LOG=$D/alpha/log $PY moves $A" &
+	inside beta sh -c "NODE_LOG=$D/beta/log $PY moves $B"
 	status=$?
 	wait $! && return $status
 }

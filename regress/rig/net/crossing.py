@@ -14,7 +14,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 ANY: int = 2**32 - 1
-RETRY_SLEEP_S: float = 0.1  # "Contended rename" in gfs(5)
+LOG: str = os.environ.get("NODE_LOG", os.devnull)
 random.seed(os.environ.get("TEST_SEED", "1"))
 
 
@@ -62,9 +62,20 @@ def chown(here: str, there: str) -> None:
         assert os.fstat(b).st_mode & 0o7777 == 0o600, i
 
 
+def await_warning(offset: int) -> bool:
+    """Does the mount log the limit under "Contended rename" in gfs(5), after this offset?"""
+    for _ in range(300):
+        with open(LOG, "rb") as log:
+            log.seek(offset)
+            if b"thread %d may get ESTALE" % threading.get_native_id() in log.read():
+                return True
+        time.sleep(0.1)
+    return False
+
+
 def move_or_list(root: str, rename: bool, may_be_stale: bool = False) -> None:
     old, new = (f"{root}/{p}/{i}" for i in [random.randrange(4)] for p in random.sample("ab", 2))
-    began = time.monotonic()
+    logged = os.path.getsize(LOG)
     try:
         if rename:
             os.rename(old, new)
@@ -73,10 +84,8 @@ def move_or_list(root: str, rename: bool, may_be_stale: bool = False) -> None:
     except FileNotFoundError:
         pass
     except OSError as e:
-        seconds = time.monotonic() - began
-        print(f"after {seconds:.3f} s: {e}")
-        may_be_stale |= rename and seconds >= RETRY_SLEEP_S
-        if e.errno != errno.ESTALE or not may_be_stale:
+        print(e)
+        if e.errno != errno.ESTALE or not (may_be_stale or rename and await_warning(logged)):
             raise
 
 
