@@ -58,6 +58,19 @@ repeat_tests(const struct service *s)
 			o->guest.next_at = 0;
 }
 
+/*
+ * libvirt lists no domain while it prepares an incoming guest, and an obstacle
+ * would abort that migration.  A real failure of libvirt fails the copy itself.
+ */
+static bool
+is_receiving(void)
+{
+	for (unsigned i = 0; i < runner.n; i++)
+		if (runner.services[i].report.move.phase == MOVE_RECEIVING)
+			return true;
+	return false;
+}
+
 static void
 judge_test(struct service *s, const struct task_result *r)
 {
@@ -68,7 +81,8 @@ judge_test(struct service *s, const struct task_result *r)
 	g->next_at =
 	    runner.now + (r->status == GUEST_OK ? READY_US : UNREADY_US);
 	if (r->status == GUEST_UNMOUNTED ||
-	    (r->status == GUEST_UNKNOWN && g->judged))
+	    (r->status == GUEST_UNKNOWN && g->judged) ||
+	    (r->status == GUEST_ERROR && g->judged && is_receiving()))
 		return;
 	if (why[0] != '\0' && strcmp(why, g->obstacle) != 0)
 		log_warnx("service %s: not ready: %s", s->entry->name, why);

@@ -228,6 +228,10 @@ test_node(unsigned service, const char *role, char *out, size_t size)
 	    farm.here->is_cut || m->qemus[service].state != QEMU_RUNS);
 	if (farm.here->libvirt_is_down)
 		return GUEST_ERROR;
+	/* A slow libvirt does not answer while it prepares a guest. */
+	for (unsigned i = 0; i < SERVICES; i++)
+		if (farm.here->qemus[i].state == QEMU_INCOMING)
+			return GUEST_ERROR;
 	if (flaw != GUEST_OK && is_spare == (flaw == GUEST_NO_BASE)) {
 		(void)strlcpy(out, "a flaw", size);
 		return flaw;

@@ -223,6 +223,17 @@ CASE(migration)
 	farm_end();
 }
 
+/* The target's periodic tests fail during the copy. */
+CASE(slow_target)
+{
+	begin(WEB_ENTRY);
+	farm.copy_us = 45 * SECOND;
+	migrate(WEB, BETA);
+	AWAIT(MINUTE, rests_on(WEB, BETA));
+	REQUIRE(web->boots == 1 && web->copies == 1);
+	farm_end();
+}
+
 /* A whole copy stays beside the running source. */
 CASE(lost_answer)
 {
@@ -576,6 +587,7 @@ CASE(placement)
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, migration);
+	ATF_TP_ADD_TC(tp, slow_target);
 	ATF_TP_ADD_TC(tp, lost_answer);
 	ATF_TP_ADD_TC(tp, dropped_virsh);
 	ATF_TP_ADD_TC(tp, blocked_copy);
