@@ -36,6 +36,7 @@
  *     No mount joins if all paths have refused the key since before it began.
  */
 
+#include "core/common/version.h"
 #include "core/node/node_internal.h"
 #include "config/conf_reservation.h"
 #include "reserve.h"
@@ -335,6 +336,15 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	return true;
 }
 
+/* unfence.4: beside an earlier release, a listed key is enough. */
+static bool
+awaits_reservation(const struct sim *s, unsigned i)
+{
+	return !build_may_be_old(s) ||
+	    (node_on(s, i) &&
+		(s->nodes[i].core->repair.view.features & FEATURE_0_6) != 0);
+}
+
 static void
 on(struct sim *s, unsigned i)
 {
@@ -348,7 +358,7 @@ on(struct sim *s, unsigned i)
 	if (r->held)
 		return;
 	chk_cut_off(s, i);
-	if (r->lost < r->n[i].round)
+	if (r->lost < r->n[i].round && awaits_reservation(s, i))
 		forget_check_paths(s, i);
 	r->held = true;
 	sim_trace(s, "n%u reserves the disks", s->nodes[i].id);
@@ -442,10 +452,11 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 	}
 	if (for_key(act->req) && r->n[i].round == 0) {
 		r->n[i].round = s->now;
-		r->n[i].users = 0;
-		for (k = 0; k < s->n; k++)
-			r->n[i].users |= (uint64_t)uses(s, k) << k;
+		r->n[i].users = UINT64_MAX;
 	}
+	/* A member that has left its lockspaces begins its work anew. */
+	for (k = 0; for_key(act->req) && k < s->n; k++)
+		r->n[i].users &= ~((uint64_t)!uses(s, k) << k);
 	len = between(s, 10 * MS, chance(s, 20) ? 2 * SEC : 300 * MS);
 	e = plan(s, RS_DONE, MIN(len, act->timeout_us));
 	e->node = i;

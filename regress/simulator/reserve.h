@@ -29,7 +29,7 @@ struct disk_user {
 	uint64_t left;	       /* the incarnation that left last */
 	uint8_t start_overs;
 	uint64_t round; /* start of its key checks; 0: not begun */
-	uint64_t users; /* bit set: lockspace users at that time */
+	uint64_t users; /* bit set: lockspace users since that time */
 	/* forget.c */
 	unsigned flying; /* registrations that have not reached the array */
 	unsigned unfencing; /* the same, but from outside a repair */
