@@ -52,13 +52,16 @@ run_logged() {
 	[ $status = 0 ] || tail -n 20 "$log" | sed 's/^/    /'
 }
 
-# build_once NAME VERSION COMMAND...: a new version also ends the results of all steps.
+# build_once NAME VERSION COMMAND...: a new version also ends the results of the steps.
+# The first boot depends only on the disk.
 build_once() {
 	name=$1 version=$2
 	shift 2
 	[ "$(cat "$DIR/built/$name" 2>/dev/null)" != "$version" ] || return 0
 	echo "building: $name"
-	rm -rf "$DIR/built/$name" passed
+	for result in "$DIR/built/$name" passed/*; do
+		[ "$result $name" = 'passed/boot new-package' ] || rm -rf "$result"
+	done
 	run_logged "$name" "$@"
 	if [ $status != 0 ]; then
 		echo "failed  stock: $name; see $log"
