@@ -133,8 +133,8 @@ disk_rescan(const char *name)
 }
 
 /* A command would wait for a path that the kernel knows to be down. */
-static bool
-is_down(const char *name)
+bool
+disk_is_down(const char *name)
 {
 	char state[ATTRIBUTE_LEN];
 
@@ -191,7 +191,8 @@ open_paths(struct disk *d, dev_t dev)
 		open_path(d, d->path, d->kernel_name);
 	for (unsigned i = 0; d->map && i < s.n; i++) {
 		(void)snprintf(path, sizeof(path), "/dev/%s", s.disks[i].name);
-		if (d->npaths < DISK_PATHS_MAX && !is_down(s.disks[i].name))
+		if (d->npaths < DISK_PATHS_MAX &&
+		    !disk_is_down(s.disks[i].name))
 			open_path(d, path, s.disks[i].name);
 	}
 	up = d->npaths;

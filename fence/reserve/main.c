@@ -108,7 +108,8 @@ open_for_check(struct disk *d, const char *device)
 
 	if (fd != -1)
 		(void)flock(fd, LOCK_EX);
-	if (!disk_open(d, device, NULL))
+	/* Each command would leave a process until the array returns. */
+	if (!disk_open(d, device, NULL) || disk_is_down(d->kernel_name))
 		d->npaths = 0;
 	if (fd != -1)
 		close(fd);

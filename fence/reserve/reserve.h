@@ -106,6 +106,7 @@ void	 sense_describe_nvme(struct path *, unsigned status);
 
 /* disk.c.  table is the lock table of the disk's volume; NULL: any contents. */
 bool	 disk_open(struct disk *, const char *device, const char *table);
+bool	 disk_is_down(const char *name);
 /* Does the kernel take that device for one without a write cache? */
 bool	 disk_omits_flushes(const char *kernel_name);
 bool	 disk_rescan(const char *kernel_name);
