@@ -52,6 +52,25 @@ is_serving(const struct sim *s, unsigned i)
 	return !reserve_is_ousted(s, i);
 }
 
+/* "Unless it has fenced its peer": a node without votes is no peer. */
+static bool
+has_fenced_peer(const struct sim *s, unsigned i)
+{
+	struct fencing_info f;
+	bool won = false;
+
+	if (!is_awake(s, i) || reserve_is_ousted(s, i))
+		return false;
+	for (unsigned k = 0; fencing_info(s->nodes[i].core->fencing, k, &f);
+	     k++) {
+		const int peer = node_index(s, f.node);
+
+		won |= f.cut && peer != -1 && s->conf->nodes[peer].votes > 0 &&
+		    reserve_is_ousted(s, (unsigned)peer);
+	}
+	return won;
+}
+
 /* The nodes whose names stand between the two texts. */
 static uint64_t
 list_named(const struct sim *s, const struct wbuf *rows, const char *before,
@@ -88,7 +107,7 @@ check_node(struct sim *s, unsigned i)
 	keys = list_named(s, &rows, "on ", ", while it is up");
 	wbuf_free(&rows);
 	for (unsigned k = 0; k < s->n; k++) {
-		if (is_serving(s, k))
+		if (is_serving(s, k) || has_fenced_peer(s, k))
 			only &= ~(UINT64_C(1) << k);
 		if ((off >> k & 1) != 0 && is_serving(s, k))
 			sim_fail(s, INV_ADVICE,

@@ -336,15 +336,6 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	return true;
 }
 
-/* unfence.4: beside an earlier release, a listed key is enough. */
-static bool
-awaits_reservation(const struct sim *s, unsigned i)
-{
-	return !build_may_be_old(s) ||
-	    (node_on(s, i) &&
-		(s->nodes[i].core->repair.view.features & FEATURE_0_6) != 0);
-}
-
 static void
 on(struct sim *s, unsigned i)
 {
@@ -358,7 +349,7 @@ on(struct sim *s, unsigned i)
 	if (r->held)
 		return;
 	chk_cut_off(s, i);
-	if (r->lost < r->n[i].round && awaits_reservation(s, i))
+	if (r->lost < r->n[i].round && r->n[i].waits)
 		forget_check_paths(s, i);
 	r->held = true;
 	sim_trace(s, "n%u reserves the disks", s->nodes[i].id);
@@ -436,13 +427,22 @@ done(struct sim *s, const struct sim_event *e)
 		node_input(s, e->node, &ev);
 }
 
+static uint64_t
+list_users(const struct sim *s)
+{
+	uint64_t users = 0;
+
+	for (unsigned k = 0; k < s->n; k++)
+		users |= (uint64_t)uses(s, k) << k;
+	return users;
+}
+
 bool
 reserve_asked(struct sim *s, unsigned i, const struct action *act)
 {
 	struct sim_reserve *r = s->reserve;
 	struct sim_event *e;
 	uint64_t len;
-	unsigned k;
 
 	if (r == NULL || act->device != r->device)
 		return false;
@@ -452,11 +452,14 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 	}
 	if (for_key(act->req) && r->n[i].round == 0) {
 		r->n[i].round = s->now;
-		r->n[i].users = UINT64_MAX;
+		r->n[i].users = list_users(s);
 	}
-	/* A member that has left its lockspaces begins its work anew. */
-	for (k = 0; for_key(act->req) && k < s->n; k++)
-		r->n[i].users &= ~((uint64_t)!uses(s, k) << k);
+	/* unfence.4 excepts later users, and views with earlier releases. */
+	if (act->type == ACT_UNFENCE) {
+		r->n[i].users &= list_users(s);
+		r->n[i].waits =
+		    (s->nodes[i].core->repair.view.features & FEATURE_0_6) != 0;
+	}
 	len = between(s, 10 * MS, chance(s, 20) ? 2 * SEC : 300 * MS);
 	e = plan(s, RS_DONE, MIN(len, act->timeout_us));
 	e->node = i;

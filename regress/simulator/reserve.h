@@ -29,11 +29,12 @@ struct disk_user {
 	uint64_t left;	       /* the incarnation that left last */
 	uint8_t start_overs;
 	uint64_t round; /* start of its key checks; 0: not begun */
-	uint64_t users; /* bit set: lockspace users since that time */
+	uint64_t users; /* bit set: users then, and at its agent's start */
 	/* forget.c */
 	unsigned flying; /* registrations that have not reached the array */
 	unsigned unfencing; /* the same, but from outside a repair */
 	bool unanswered; /* one of either, since the last reboot */
+	bool waits;	 /* its unfencing had to wait for a reservation */
 	bool partial;	 /* the key is listed, but is missing on a path */
 };
 

@@ -22,7 +22,7 @@
  * unfence.4  No agent runs for disks on which a member that uses lockspaces has
  *            no key.  If the disks have lost all keys, all nodes can write; the
  *            first agent to register a key also reserves the disk, and cuts off
- *            the others in mid-write.  A member that first uses a lockspace
+ *            the others in mid-write.  A member that begins to use a lockspace
  *            while that agent runs is cut off too: its mount fails early, and
  *            the others recover its synced data from its journal.  A node that
  *            finds a member without a key has all members test the device.

@@ -10,7 +10,8 @@
  * advice.2  A loser names the winner, and offers no command.  Only `why' has
  *           the way out, for a winner that is verified off.
  * advice.3  Two sides that both have quorum name the same survivor: the side of
- *           the node with the longest head start, and then the lowest id.
+ *           the node with the longest head start, and then the lowest id.  The
+ *           step's text excepts a side that has fenced the other.
  * advice.4  No key is registered while a lost node may still write, or while
  *           this node does not know why its own key is gone (node_key.2).
  * advice.5  No node is restarted while a voter is missing: it might not regain

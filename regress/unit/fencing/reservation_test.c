@@ -848,7 +848,7 @@ ATF_TC_BODY(winner_on_one_disk, tc)
 	}
 }
 
-/* node_key.5: a key on a disk where we have never registered shows no winner. */
+/* node_key.5: a key on a disk where we never registered shows no winner. */
 ATF_TC_WITHOUT_HEAD(key_on_added_disk);
 ATF_TC_BODY(key_on_added_disk, tc)
 {
