@@ -39,6 +39,8 @@ new_host() {
 	power_on "$1" && inside "$1" rm -rf /etc/cluster /etc/iscsi /etc/nvme
 }
 
+# Under cluster_on, the PID of a host's daemon must name no daemon of another test.
+# So the host's PIDs lie above this machine's, where the kernel allows that.
 power_on() {
 	rm -f "$1.ready"
 	# shellcheck disable=SC2016 # for the new shell
@@ -48,6 +50,7 @@ power_on() {
 	    mkdir /run/outer
 	    mount --bind /proc /run/outer
 	    mount -t proc proc /proc
+	    { echo "$2" >/proc/sys/kernel/ns_last_pid; } 2>/dev/null || :
 	    hide_resets
 	    mount -t overlay etc -o "lowerdir=/etc,upperdir=$PWD/$0/etc,workdir=$PWD/$0/work" /etc
 	    mount --bind "$0/lib" /var/lib
@@ -57,7 +60,8 @@ power_on() {
 	    read -r pid _ </run/outer/self/stat
 	    echo "$pid" >"$0.pid"
 	    : >"$0.ready"
-	    while [ -e "$0.pid" ]; do sleep 2; done' "$1" "$SRC" </dev/null >"$1.log" 2>&1 &
+	    while [ -e "$0.pid" ]; do sleep 2; done' "$1" "$SRC" "$(cat /proc/sys/kernel/pid_max)" \
+	    </dev/null >"$1.log" 2>&1 &
 	eventually 60 test -e "$1.ready" || { cat "$1.log"; return 1; }
 	port=v$(cat "$1.pid")
 	ip link add "$port" type veth peer name eth0 netns "$(cat "$1.pid")" &&
