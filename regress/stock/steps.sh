@@ -83,7 +83,8 @@ judge_guest() {
 
 # move_service NAME NODE
 move_service() {
-	soon "$2" "clustershell --json service $1 | grep -E '\"(node|spares)\": ?\"$2\"'"
+	soon "$2" "clustershell wait service $1 900 &&
+	    clustershell --json service $1 | grep -E '\"(node|spares)\": ?\"$2\"'"
 	must "$2" "clustershell service $1 | grep -E 'running +$2' || clustershell service $1 move $2"
 }
 
@@ -199,7 +200,7 @@ reboot_node() {
 	sed -i '/ app$/d' todo/*
 	example
 	before=$(print_boot beta)
-	must beta 'systemd-run --on-active=1 systemctl reboot'
+	on beta 'systemctl reboot' || : # the connection may end first
 	judge_database
 	soon beta "! grep $before /proc/sys/kernel/random/boot_id && systemctl is-system-running --wait"
 	example
