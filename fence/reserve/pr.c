@@ -39,11 +39,9 @@ enum {
 	SCSI_DESIGNATORS_PAGE = 0x83,
 	SCSI_PROTOCOL_ISCSI = 5,
 	SCSI_CONFLICT = 0x18,
-	SCSI_QUEUE_FULL = 0x28,
 	SENSE_NOT_READY = 2,
 	SENSE_ILLEGAL_REQUEST = 5,
 	SENSE_UNIT_ATTENTION = 6,
-	SENSE_DATA_PROTECT = 7,
 	SENSE_NO_UNIT = 0x25,
 	SENSE_NO_RESOURCES = 0x55,
 	NVME_IDENTIFY = 0x06,
@@ -80,10 +78,6 @@ judge_scsi(struct path *p, const sg_io_hdr_t *h, bool *attention)
 	const unsigned code = (unsigned)at[0] << 8 | at[1];
 
 	*attention = false;
-	/* A hypervisor may invent other errors for its own timeout. */
-	p->declined = h->host_status == 0 &&
-	    (h->status == SCSI_QUEUE_FULL || key == SENSE_NOT_READY ||
-		key == SENSE_DATA_PROTECT || code >> 8 == SENSE_NO_RESOURCES);
 	if (h->status == SCSI_CONFLICT) {
 		strlcpy(p->error, "reservation conflict", sizeof(p->error));
 		return PR_CONFLICT;
@@ -97,6 +91,9 @@ judge_scsi(struct path *p, const sg_io_hdr_t *h, bool *attention)
 	}
 	sense_describe_scsi(p, key, code);
 	*attention = key == SENSE_UNIT_ATTENTION;
+	/* A hypervisor may invent other errors for its own timeout. */
+	p->declined = h->host_status == 0 &&
+	    (key == SENSE_NOT_READY || code >> 8 == SENSE_NO_RESOURCES);
 	/* A missing logical unit or a lack of resources may pass. */
 	if (key != SENSE_ILLEGAL_REQUEST || code >> 8 == SENSE_NO_UNIT ||
 	    code >> 8 == SENSE_NO_RESOURCES)
