@@ -66,7 +66,8 @@ power_on() {
 	shift
 	if [ "$_name" = array ]; then
 		_kernel="$_kernel init=/usr/local/sbin/array_init"
-		set -- "$@" -drive file=lun.disk,if=none,id=lun,cache=unsafe \
+		# With cache=unsafe, a killed qemu loses writes that it has acknowledged.
+		set -- "$@" -drive file=lun.disk,if=none,id=lun,cache=writethrough \
 		    -device virtio-blk-pci,drive=lun,addr=6,write-cache=off
 	fi
 	for _link in 0 1; do
@@ -121,6 +122,6 @@ restore_machines() {
 	for _machine in $MACHINES; do
 		power_on "$_machine" -S -loadvm "$1"
 	done
-	tell_monitors 'info status'
+	tell_monitors 'info status' # each answers when it has loaded its snapshot
 	tell_monitors cont
 }

@@ -260,13 +260,13 @@ crowd_body() {
 }
 crowd_cleanup() { cleanup; }
 
-# A program takes all the locks that a file can have.
 # The children of the fence process come and go.
 list_processes() {
 	on alpha 'ps -eo pid=,ppid=,comm=' | awk -v fence="$(on alpha 'pgrep -ox clusterd-fence')" \
 	    '$2 != fence && $3 ~ /clusterd|mount.gfs/ { print $1 }' | grep .
 }
 
+# A program takes all the locks that a file can have.
 atf_test_case storm cleanup
 storm_head() { needs 300 mkfs.gfs2 python3; }
 storm_body() {
