@@ -39,7 +39,7 @@ done
 part gfs-soak make_parallel gfs-soak FIRST="$TEST_SEED" SEEDS=100
 part fuzz make_parallel fuzz
 part soak make_parallel soak SEED="$TEST_SEED"
-part soak-admin make_parallel soak-admin SEED="$TEST_SEED"
+part soak-admin make_parallel soak-admin MINUTES=60 SEED="$TEST_SEED"
 for each in agent disk reservation scsi watchdog; do
 	part "soak-fence-$each" make_parallel deps-scsi soak-fence DRIVER="$each" CUTS=10 \
 	    SEED="$TEST_SEED"

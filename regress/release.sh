@@ -58,11 +58,13 @@ run_part() {
 	run=$dir/runs/$(printf %03d "$(find "$dir/runs" -maxdepth 1 | wc -l)")-$name
 	mkdir "$run" || exit 1
 	echo "=== $commit, $name: $*"
+	began=$(date +%s)
 	{
 		RELEASE_RUN=$run "$@" 2>&1 </dev/null
 		echo $? >"$run/status"
 	} | tee "$run/output" && read -r status <"$run/status" ||
 	    die "$name was killed, or $run cannot be written"
+	echo $(($(date +%s) - began)) >"$run/seconds"
 	if [ -n "$(list_faults "$run")" ]; then
 		return
 	elif [ "$status" = 0 ]; then
@@ -96,6 +98,19 @@ check_pattern() {
 		! matches "$name" "$1" || return 0
 	done
 	die "no part matches $1; choose from: $(echo "$parts" | xargs)"
+}
+
+# The time and the last line of each finished attempt, and its accepted skips.
+print_attempts() {
+	count=0 sum=0
+	for run in "$dir"/runs/*; do
+		[ -e "$run/seconds" ] && read -r seconds <"$run/seconds" || continue
+		count=$((count + 1)) sum=$((sum + seconds))
+		printf '%-26s %5d s  %s\n' "${run##*/}" "$seconds" \
+		    "$(grep -av '^make' "$run/output" | tail -n 1)"
+		[ -n "$(list_faults "$run")" ] || grep -aE '^skipped |  ->  skipped' "$run/output"
+	done
+	echo "$count attempts have taken $((sum / 3600)).$((sum % 3600 / 360)) hours"
 }
 
 # Fails unless each chosen part has passed.
@@ -145,4 +160,5 @@ set +f
 listing=''
 # shellcheck source=regress/release-parts.sh
 . regress/release-parts.sh
+print_attempts
 print_summary

@@ -268,7 +268,8 @@ release_parts_body() {
 	: >mended
 	: >b-2
 	ends 0 "$commit: 3 parts passed, 0 failed, 0 left; failed attempts: 2" $release 'b*'
-	atf_check -o match:'b-1: .* has exited with 1' -o match:'b-2: skipped recipes' cat out
+	atf_check -o match:'b-1: .* has exited with 1' -o match:'b-2: skipped recipes' \
+	    -o match:'^003-b-2 +[0-9]+ s  skipped recipes' -o match:'^5 attempts .* hours$' cat out
 	has_run 'b-1 b-2'
 	atf_check -o match:'^ *2 [0-9]+$' uniq -c seeds
 
@@ -295,6 +296,7 @@ release_list_body() {
 	atf_check -o match:'^kernel-6.1$' -o match:'^system-el9$' -o match:'^recipe-lun$' \
 	    -o match:'^sim-soak-sick$' -o not-match:system-recipes -o save:sorted sort parts
 	atf_check uniq -d sorted
+	atf_check grep -q '^part soak-admin .* MINUTES=60 ' "$SRC/regress/release-parts.sh"
 }
 
 atf_test_case seeds
