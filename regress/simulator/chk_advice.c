@@ -90,6 +90,20 @@ list_named(const struct sim *s, const struct wbuf *rows, const char *before,
 	return set;
 }
 
+/* "If N has quorum, ...; otherwise, for M": returns each M that is spared. */
+static uint64_t
+list_spared(const struct sim *s, const struct wbuf *rows)
+{
+	const uint64_t voters =
+	    list_named(s, rows, "if ", " has quorum, follow");
+
+	for (unsigned k = 0; k < s->n; k++)
+		if ((voters >> k & 1) != 0 && node_on(s, k) &&
+		    s->nodes[k].view.primary)
+			return list_named(s, rows, "otherwise, for ", ": ");
+	return 0;
+}
+
 /* Returns the nodes that it orders off.  "Only" spares a winner by its text. */
 static uint64_t
 check_node(struct sim *s, unsigned i)
@@ -102,7 +116,7 @@ check_node(struct sim *s, unsigned i)
 	operator_ask(&s->nodes[i], show_fence, &rows);
 	if (s->reserve != NULL)
 		operator_ask(&s->nodes[i], show_fence_devices, &rows);
-	off = list_named(s, &rows, "switch ", " off");
+	off = list_named(s, &rows, "switch ", " off") & ~list_spared(s, &rows);
 	only = list_named(s, &rows, "switch only ", " off");
 	keys = list_named(s, &rows, "on ", ", while it is up");
 	wbuf_free(&rows);

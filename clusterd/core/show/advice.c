@@ -11,7 +11,9 @@
  *           the way out, for a winner that is verified off.
  * advice.3  Two sides that both have quorum name the same survivor: the side of
  *           the node with the longest head start, and then the lowest id.  The
- *           step's text excepts a side that has fenced the other.
+ *           step's text excepts a side that has fenced the other.  Such a side
+ *           orders a node without votes off only if no other side has quorum:
+ *           the fenced voter can boot, and join that node.
  * advice.4  No key is registered while a lost node may still write, or while
  *           this node does not know why its own key is gone (node_key.2).
  * advice.5  No node is restarted while a voter is missing: it might not regain
@@ -73,17 +75,22 @@ find_fence(const struct node *nd, uint16_t node, struct fencing_info *f)
 	return false;
 }
 
-/*
- * After an override, an operator has vouched that the other side is off.  Only
- * keys decide a race: a node whose port is off can still switch off ours.
- */
+/* After an override, an operator has vouched that the other side is off. */
+static bool
+can_split(const struct node *nd)
+{
+	const struct view *v = member_view(nd->member);
+
+	return view_forks(v) && v->tally.rule != VOTE_OVERRIDE;
+}
+
+/* Only keys decide a race: a node whose port is off can switch off ours. */
 static bool
 has_rival(const struct node *nd)
 {
-	const struct view *v = member_view(nd->member);
 	struct fencing_info f;
 
-	if (!view_forks(v) || v->tally.rule == VOTE_OVERRIDE)
+	if (!can_split(nd))
 		return false;
 	for (unsigned i = 0; fencing_info(nd->fencing, i, &f); i++)
 		if (f.state != FS_DONE &&
@@ -272,7 +279,7 @@ describe_fence(const struct node *nd, uint16_t node, bool rival, char *text,
 {
 	const char *first = "repair its fence device, or ";
 	struct fencing_info f;
-	char number[8];
+	char number[8], voters[NAMES];
 	const char *name = show_victim(nd, node, number);
 
 	if (!find_fence(nd, node, &f) || is_member(nd, node) ||
@@ -284,6 +291,12 @@ describe_fence(const struct node *nd, uint16_t node, bool rival, char *text,
 		first = "";
 	if (rival)
 		describe_race(nd, name, text, size);
+	else if (can_split(nd) && !has_votes(nd, node) &&
+	    list_voters(nd, false, voters) > 0) /* advice.3 */
+		(void)snprintf(text, size,
+		    "if %s has quorum, follow its status; otherwise, for %s: "
+		    "%sswitch %s off, verify that, and type: fence confirm %s",
+		    voters, name, first, name, name);
 	else
 		(void)snprintf(text, size,
 		    "%sswitch %s off by hand, make sure that it is off, then "

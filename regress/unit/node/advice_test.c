@@ -148,6 +148,31 @@ ATF_TC_BODY(race, tc)
 	site_free(s);
 }
 
+/* advice.3.  The peer may have booted again, and joined the lost node. */
+ATF_TC_WITHOUT_HEAD(voteless);
+ATF_TC_BODY(voteless, tc)
+{
+	struct conf *c = configure(THREE, false);
+
+	c->quorum.two_node = true;
+	c->nodes[2].votes = 0;
+	start(c);
+	site_plug(s, BIT(2), false);
+	EXPECT(1, 2, STANDING_FENCING, "^repair its .*switch m2 off",
+	    NOTHING_SAID, "^why fence$", "^why fence$", NOTHING_SAID);
+	site_off(s, BIT(0));
+	EXPECT(1, 2, STANDING_RIVAL, "switch only m1 off" UNLESS, NOTHING_SAID,
+	    "^why fence$", "^why fence$", NOTHING_SAID);
+	(void)site_command(s, 1, "fence-confirm", "m0");
+	EXPECT(1, 2, STANDING_FENCING,
+	    "^if m0 has quorum, .*otherwise.*switch m2 off.*confirm m2$",
+	    NOTHING_SAID, "^why fence$", "^why fence$", NOTHING_SAID);
+	(void)site_command(s, 1, "fence-confirm", "m2");
+	EXPECT(1, 2, STANDING_VOTER_MISSING,
+	    NOTHING_SAID, [STEP_REGISTER] = REGISTER, "^first bring m0 back");
+	site_free(s);
+}
+
 /* advice.2, also after a reboot.  An array without any key shows no winner. */
 ATF_TC_WITHOUT_HEAD(lost_key);
 ATF_TC_BODY(lost_key, tc)
@@ -219,6 +244,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, three);
 	ATF_TP_ADD_TC(tp, race);
+	ATF_TP_ADD_TC(tp, voteless);
 	ATF_TP_ADD_TC(tp, lost_key);
 	ATF_TP_ADD_TC(tp, lost_vote);
 	ATF_TP_ADD_TC(tp, test_beside_fence);
