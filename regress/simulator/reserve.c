@@ -170,7 +170,7 @@ reserve_sees_mount(const struct sim *s, unsigned i, unsigned member)
 
 /*
  * Node i reserves the disks.  It cannot know of keys lost since its checks
- * began, and does not check nodes that began to work after that (unfence.4).
+ * began, and may not have heard of nodes that began to work later (unfence.4).
  */
 static void
 chk_cut_off(struct sim *s, unsigned i)
@@ -336,8 +336,9 @@ off(struct sim *s, unsigned i, unsigned victim, struct event *ev)
 	return true;
 }
 
+/* An agent of an earlier daemon is not judged by the checks of a later one. */
 static void
-on(struct sim *s, unsigned i)
+on(struct sim *s, unsigned i, bool is_current)
 {
 	struct sim_reserve *r = s->reserve;
 
@@ -348,8 +349,9 @@ on(struct sim *s, unsigned i)
 	chk_key(s, i);
 	if (r->held)
 		return;
-	chk_cut_off(s, i);
-	if (r->lost < r->n[i].round && r->n[i].waits)
+	if (is_current)
+		chk_cut_off(s, i);
+	if (is_current && r->lost < r->n[i].round && r->n[i].waits)
 		forget_check_paths(s, i);
 	r->held = true;
 	sim_trace(s, "n%u reserves the disks", s->nodes[i].id);
@@ -370,6 +372,8 @@ done(struct sim *s, const struct sim_event *e)
 	static const char why[] = "the disk does not answer";
 	struct sim_reserve *r = s->reserve;
 	struct event ev = { .req = e->req, .ok = e->ok };
+	const bool is_current =
+	    e->req == r->n[e->node].check && e->life == r->n[e->node].life;
 
 	switch (e->link) {
 	case FENCE_OFF:
@@ -386,7 +390,7 @@ done(struct sim *s, const struct sim_event *e)
 		ev.type = EV_UNFENCED;
 		ev.proof = FENCE_FABRIC;
 		if (e->ok && (same || chance(s, 50)))
-			on(s, e->node);
+			on(s, e->node, is_current);
 		if (same)
 			forget_delay_unfencing(s, e->node);
 		break;
@@ -420,7 +424,7 @@ done(struct sim *s, const struct sim_event *e)
 			r->n[e->node].missed = e->req;
 	}
 	/* The checks continue only if the tested node has its key. */
-	if (for_key(e->req) &&
+	if (is_current &&
 	    (e->link != FENCE_TEST || !ev.ok || ev.plug == PLUG_CUT))
 		r->n[e->node].round = 0;
 	if (same)
@@ -450,9 +454,15 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 		forget_start_job(s, i, act);
 		return true;
 	}
-	if (for_key(act->req) && r->n[i].round == 0) {
-		r->n[i].round = s->now;
-		r->n[i].users = list_users(s);
+	if (for_key(act->req)) {
+		if (r->n[i].round == 0 ||
+		    r->n[i].epoch != s->nodes[i].view.epoch) {
+			r->n[i].round = s->now;
+			r->n[i].users = list_users(s);
+		}
+		r->n[i].epoch = s->nodes[i].view.epoch;
+		r->n[i].check = act->req;
+		r->n[i].life = s->nodes[i].life;
 	}
 	/* unfence.4 excepts later users, and views with earlier releases. */
 	if (act->type == ACT_UNFENCE) {

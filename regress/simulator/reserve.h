@@ -29,6 +29,9 @@ struct disk_user {
 	uint64_t left;	       /* the incarnation that left last */
 	uint8_t start_overs;
 	uint64_t round; /* start of its key checks; 0: not begun */
+	uint64_t epoch; /* of the view in which it makes these checks */
+	uint32_t check; /* the last of these requests */
+	uint64_t life;	/* ... and the daemon that made it */
 	uint64_t users; /* bit set: users then, and at its agent's start */
 	/* forget.c */
 	unsigned flying; /* registrations that have not reached the array */

@@ -72,7 +72,8 @@ struct unfence {
 	const void *arg;
 	struct view view;
 	bool in;	  /* the view is primary and synced */
-	unsigned member;  /* view index of the next key to check */
+	unsigned member;  /* view index of the last key check */
+	uint64_t checked; /* bits by view index: this attempt found the key */
 	bool checks_key;  /* a key check is running */
 	bool asked;	  /* for the members' tests, in this view */
 	unsigned device;  /* the next device; ndevices: DONE */
@@ -262,9 +263,12 @@ next_user(struct unfence *u)
 	const struct conf_device *d = &u->conf->devices[u->device];
 	const struct view_member *m;
 
-	for (; conf_agent_reserves(d) && u->member < u->view.n; u->member++) {
+	if (!conf_agent_reserves(d))
+		return NULL;
+	/* An idle member may have begun to work during the last check. */
+	for (u->member = 0; u->member < u->view.n; u->member++) {
 		m = &u->view.members[u->member];
-		if (m->node != u->self &&
+		if (m->node != u->self && (u->checked >> u->member & 1) == 0 &&
 		    conf_device_target(d, m->node) != -1 &&
 		    u->used(u->arg, m->node, m->inc))
 			return m;
@@ -323,7 +327,7 @@ unfence_note(struct unfence *u, const struct note *n, struct bus *bus)
 	if (n->type == NOTE_VIEW) {
 		u->view = *n->view;
 		u->in = u->asked = false;
-		u->member = 0;
+		u->checked = 0;
 		/* The check refers to a member of the old view. */
 		if (u->checks_key)
 			u->req = 0;
@@ -358,7 +362,7 @@ try_later(struct unfence *u, const char *text, struct bus *bus)
 	uint64_t pause = AGAIN_US * MIN(1u << MIN(u->failed, 5u), AGAIN_MAX);
 
 	u->failed++;
-	u->member = 0;
+	u->checked = 0;
 	u->at = bus->now + pause;
 	(void)snprintf(u->why, sizeof(u->why), "%s",
 	    text[0] != '\0' ? text : "its agent failed");
@@ -421,7 +425,7 @@ unfence_key_checked(struct unfence *u, uint32_t req, bool ok,
 	    (u->view.features & FEATURE_0_6) != 0)
 		ok = false; /* unfence.4 */
 	if (ok && plug != PLUG_CUT) {
-		u->member++;
+		u->checked |= UINT64_C(1) << u->member;
 		run_next(u, bus);
 		return true;
 	}
@@ -464,7 +468,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 	if (u->adding)
 		return;
 	u->device++;
-	u->member = 0;
+	u->checked = 0;
 	skip_to_needed(u);
 	if (unfence_done(u))
 		bus_note(bus, NOTE_UNFENCED, NULL, 0);
@@ -489,7 +493,7 @@ unfence_revised(struct unfence *u, const struct conf *old, struct bus *bus)
 	    (next == NULL || strcmp(c->devices[u->device].name, next) < 0))
 		u->device++;
 	skip_to_needed(u);
-	u->member = 0;
+	u->checked = 0;
 	u->failed = 0;
 	u->why[0] = '\0';
 	u->at = bus->now;

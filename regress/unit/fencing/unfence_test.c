@@ -307,6 +307,31 @@ ATF_TC_BODY(no_node_cut_off, tc)
 	drop(u);
 }
 
+/* unfence.4: node 2 mounts while the key of node 3 is checked. */
+ATF_TC_WITHOUT_HEAD(late_user);
+ATF_TC_BODY(late_user, tc)
+{
+	static const char *const agents[] = { "fence_scsi" };
+	struct unfence *u = make(agents, 1);
+
+	members = 3;
+	in_spaces = 1 << 3;
+	notify(u, NOTE_VIEW, 1, true);
+	notify(u, NOTE_SYNCED, 1, true);
+	in_spaces |= 1 << 2;
+	key_of(u, 3, PLUG_ON, true);
+	key_of(u, 2, PLUG_CUT, true);
+	ATF_CHECK_EQ(0, out.n);
+	/* The next attempt relies on no earlier answer. */
+	bus.now = unfence_deadline(u);
+	unfence_timer(u, &bus);
+	key_of(u, 2, PLUG_ON, true);
+	key_of(u, 3, PLUG_ON, true);
+	unfence_finished(u, asked(0), true, FENCE_FABRIC, "", &bus);
+	ATF_CHECK(unfence_done(u));
+	drop(u);
+}
+
 /* Joins of both mounts and programs wait for unfencing. */
 ATF_TC_WITHOUT_HEAD(lockspaces_wait);
 ATF_TC_BODY(lockspaces_wait, tc)
@@ -343,6 +368,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, until_it_works);
 	ATF_TP_ADD_TC(tp, power_does_not_block);
 	ATF_TP_ADD_TC(tp, no_node_cut_off);
+	ATF_TP_ADD_TC(tp, late_user);
 	ATF_TP_ADD_TC(tp, lockspaces_wait);
 	return atf_no_error();
 }
