@@ -62,6 +62,7 @@ fence history; find the fault in the log of NODE, and start that node if it is o
 repair fence device .*; then type: fence test [a-z]+ => repair device
 (fence test [a-z]+) => type \1
 if both run, repair the network, or switch only NODE off, unless it has fenced its peer or alone has quorum or clients; once NODE is surely off, type: fence confirm \2 => repair network | decide \1 | confirm \2
+if FACT has quorum, follow its status; otherwise, for NODE: FACT, and type: fence confirm \1 => repair network | confirm \1
 only if you have verified that NODE is off, type: fence confirm \1 => confirm \1
 reboot => reboot
 

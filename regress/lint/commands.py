@@ -8,8 +8,8 @@ commands.py PARSER FILE...
     refuse, for its words or for want of --yes, and then how many it has checked.
 
 A command begins with "clustershell" in an example, a quotation or a message.  In
-a message of a C file, the words after "type:" or "see:" are a command for the
-prompt, which needs no --yes, unless they name one of OTHER_PROGRAMS.
+a message of a C file, the words after "type:", "then:" or "see:" are a command for
+the prompt, which needs no --yes, unless they name one of OTHER_PROGRAMS.
 """
 
 import re
@@ -68,7 +68,7 @@ def read_markdown(text: str) -> Iterator[Text]:
 def read_source(text: str) -> Iterator[Text]:
     """Yields the strings of a C file; adjacent ones are joined."""
     for found in C_TOKEN.finditer(text):
-        if found[1] and re.search("clustershell|type|see|try", found[1]):
+        if found[1] and re.search("clustershell|type|see|try|then", found[1]):
             string = "".join(re.findall(r'"((?:\\.|[^"\\])*)"', found[1]))
             yield text.count("\n", 0, found.start()) + 1, string.replace('\\"', '"')
 
@@ -117,7 +117,7 @@ def find_commands(name: str) -> Iterator[tuple[str, str, bool]]:
         for found in re.finditer(r"(?<![\w-])clustershell +(?=\S)", text):
             commands, yes = split_commands(split_words(text[found.end() :]))
             yield from ((f"{name}:{number}", c, yes) for c in commands)
-        for found in re.finditer(r"(?<!by )\b(type|see|try): +(?=\S)", text):
+        for found in re.finditer(r"(?<!by )\b(type|see|try|then): +(?=\S)", text):
             rest = text[found.end() :]
             if read is read_source and not OTHER_PROGRAMS.match(rest):
                 yield f"{name}:{number}", " ".join(split_words(rest)), True

@@ -364,8 +364,8 @@ advice_decide_step(const struct node *nd, struct next_step s, char *text,
 			(void)strlcpy(text, "cluster upgrade", size);
 		else
 			(void)snprintf(text, size,
-			    "if this lasts for a minute with all disks back: node "
-			    "standby %s; reboot its machine; then: node resume %s",
+			    "if this lasts for a minute with all disks back, type: "
+			    "node %s standby; reboot its machine; then: node %s resume",
 			    name, name);
 	}
 }

@@ -117,7 +117,7 @@ late_body() {
 	eventually 120 test -s "$late" || atf_fail "gamma does not register"
 	rm "$late"
 	await_reservation
-	await_finding alpha 'error FENCE_KEYS.*standby gamma; reboot'
+	await_finding alpha 'error FENCE_KEYS.*gamma standby; reboot'
 	# An executor of 0.5.0 obeys the mark too.
 	lab kill beta && install_build beta "$(of seventh)" && lab start beta || atf_fail "no downgrade"
 	await_mount beta
@@ -134,6 +134,28 @@ late_body() {
 	fence_node gamma
 }
 late_cleanup() { cleanup; }
+
+# The printed step removes the mark of an unanswered registration.
+atf_test_case late_remedy cleanup
+late_remedy_body() {
+	start_cluster forgotten-remedy 3
+	late=$K/late.$(path_of gamma)
+	: >"$late"
+	forget_keys
+	eventually 120 test -s "$late" || atf_fail "gamma does not register"
+	rm "$late"
+	await_reservation
+	await_finding alpha 'error FENCE_KEYS.*reboot its machine'
+	before=$(sed -n 's/.*: \(.*\); reboot its machine.*/\1/p' health)
+	after=$(sed -n 's/.*reboot its machine; then: //p' health)
+	atf_check -o ignore -e ignore "$L" sh alpha -- "$CS" -c "$before"
+	lab kill gamma && lab start gamma || atf_fail "gamma does not reboot"
+	atf_check -o ignore -e ignore "$L" sh alpha -- "$CS" -c "$after"
+	await_mount gamma
+	eventually 60 is_armed || atf_fail "the error stays: $(cat health)"
+	fence_node gamma
+}
+late_remedy_cleanup() { cleanup; }
 
 # The first registration of a starting daemon times out, and the next one passes.
 atf_test_case late_start cleanup
@@ -186,6 +208,7 @@ atf_init_test_cases() {
 	atf_add_test_case pair
 	atf_add_test_case absent
 	atf_add_test_case late
+	atf_add_test_case late_remedy
 	atf_add_test_case late_start
 	atf_add_test_case interrupted
 	atf_add_test_case cause

@@ -261,7 +261,7 @@ CASE(unanswered)
 
 		s->m[VICTIM].unanswered = true;
 		forget_keys(s);
-		ATF_CHECK(!s->unreserved && shows(s, "standby m2; reboot"));
+		ATF_CHECK(!s->unreserved && shows(s, "m2 standby; reboot"));
 		s->m[VICTIM].unanswered = way != 2;
 		if (way == 1) {
 			site_off(s, ALL);
