@@ -199,7 +199,8 @@ three) quorum='' ;;
 two_node) quorum='two_node: true' NODES='alpha gamma' ;;
 witness) quorum='device: {witness: 10.99.0.254}' NODES='alpha gamma' ;;
 esac
-[ "$SHAPE" = three ] || : "${CASES:=power links both frozen_host hung_engine other_service}"
+[ "$SHAPE" = three ] ||
+    : "${CASES:=power links array both frozen_host hung_engine dead_daemon other_service}"
 up_mock
 write_cluster "$quorum"
 start_cluster "${TIMEOUT}s"

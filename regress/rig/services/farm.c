@@ -433,6 +433,8 @@ suffer_fault(unsigned fault)
 		_exit(NO_SUCH_FAULT);
 	if (current->machine == NULL)
 		(void)setcontext(&scheduler);
+	if (farm.now < m->wakes_at)
+		farm_sleep(m->wakes_at - farm.now);
 }
 
 void
@@ -556,9 +558,12 @@ static uint64_t
 advance_machine(struct machine *m)
 {
 	const uint64_t array = array_advance(m);
-	const uint64_t copy = libvirt_advance(m);
-	uint64_t next = systemd_advance(m);
+	uint64_t copy, next;
 
+	if (farm.now < m->wakes_at)
+		return MIN(array, m->wakes_at);
+	copy = libvirt_advance(m);
+	next = systemd_advance(m);
 	next = MIN(next, MIN(copy, array));
 	if (m->spawn_at != 0 && m->spawn_at <= farm.now) {
 		m->spawn_at = 0;
@@ -586,7 +591,8 @@ take_turn(uint64_t end)
 	}
 	farm_check_copies();
 	for (struct process *p = processes; p < processes + PROCESSES; p++)
-		if (p->machine != NULL && p->wake_at < next) {
+		if (p->machine != NULL && p->wake_at < next &&
+		    farm.now >= p->machine->wakes_at) {
 			next = p->wake_at;
 			first = p;
 		}

@@ -20,7 +20,8 @@
  * farm.5  At most one qemu runs a guest, and its memory is as new as its disk.
  *     A machine has the permit, and boots or resumes a copy, only with EX.
  * farm.6  After the array's wait, a machine without its key may keep a guest
- *     with failover: reservation, but only frozen.
+ *     with failover: reservation, but only frozen.  When a frozen host wakes,
+ *     the model runs its parent before its qemu; a real host need not.
  */
 
 #ifndef FARM_H
@@ -150,6 +151,7 @@ struct machine {
 	bool		 is_cut;	/* that fence counts */
 	bool		 lacks_array;	/* no query has an answer */
 	bool		 engine_hangs;
+	uint64_t	 wakes_at;	/* nothing runs there until then */
 	bool		 has_only_guests;	/* it is not in SERVICE_SPACE */
 	struct freezer	 freezer;
 	struct runner	 runner;

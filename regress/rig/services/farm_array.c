@@ -54,11 +54,13 @@ run_freezer(struct machine *m)
 uint64_t
 array_advance(struct machine *m)
 {
+	const bool runs = m->member && farm.now >= m->wakes_at;
+
 	if (!farm.reserves)
 		return UINT64_MAX;
-	if (m->member && !m->engine_hangs)
+	if (runs && !m->engine_hangs)
 		renew_lease(m);
-	if (m->member)
+	if (runs)
 		run_freezer(m);
 	if (m->preempt_at != 0 && !m->is_cut &&
 	    farm.now >= m->preempt_at + WAIT_US) {

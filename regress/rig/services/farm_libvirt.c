@@ -32,7 +32,8 @@ run_qemu(struct machine *m, unsigned service)
 		farm_fail("guest %u runs after its node's fence", service);
 	EACH_MACHINE(other)
 	if (other != m && other->qemus[service].state == QEMU_RUNS &&
-	    !(other->qemus[service].is_frozen &&
+	    !((other->qemus[service].is_frozen ||
+		  farm.now <= other->wakes_at) &&
 		array_has_freed(other, service)))
 		farm_fail("two qemus run guest %u", service);
 	if (q->memory != farm.guests[service].disk)

@@ -31,6 +31,8 @@ enum loss {
 	LOSS_BOTH,
 	LOSS_ENGINE,
 	LOSS_ARRAY,
+	LOSS_DAEMON,
+	LOSS_FROZEN,
 	LOSSES
 };
 
@@ -75,12 +77,29 @@ isolate(struct machine *m, bool isolated)
 	cluster_change_view();
 }
 
+/* Only the first step of the unit's ExecStopPost= ends. */
+static void
+kill_daemon(struct machine *m)
+{
+	struct machine *const here = farm.here;
+
+	m->member = false;
+	farm_kill_runner(m);
+	farm.here = m;
+	freezer_kill_guests(NULL);
+	farm.here = here;
+}
+
 static void
 lose(struct machine *m, enum loss loss)
 {
 	m->lacks_array = m->disk_stalls =
-	    loss == LOSS_BOTH || loss == LOSS_ARRAY;
+	    loss == LOSS_BOTH || loss == LOSS_ARRAY || loss == LOSS_FROZEN;
 	m->engine_hangs = loss == LOSS_ENGINE;
+	if (loss == LOSS_FROZEN)
+		m->wakes_at = farm.now + 10 * SECOND;
+	if (loss == LOSS_DAEMON)
+		kill_daemon(m);
 	if (loss == LOSS_POWER)
 		farm_power_off(m);
 	else if (loss != LOSS_ARRAY) {
@@ -139,6 +158,23 @@ CASE(lost_links)
 	alpha->systemd_hangs = alpha->libvirt_is_down = true;
 	lose(alpha, LOSS_LINKS);
 	SOON(runs_on(beta) && first->state == QEMU_NONE);
+}
+
+CASE(dead_daemon)
+{
+	begin(KEYED);
+	lose(alpha, LOSS_DAEMON);
+	SOON(runs_on(beta) && first->state == QEMU_NONE);
+}
+
+CASE(frozen_host)
+{
+	begin(KEYED);
+	lose(alpha, LOSS_FROZEN);
+	SOON(runs_on(beta) && !first->is_frozen);
+	SOON(first->is_frozen);
+	alpha->lacks_array = false;
+	SOON(first->state == QEMU_NONE && web->boots == 2);
 }
 
 /* An operator registers the key before the old holder has missed it. */
@@ -254,6 +290,7 @@ disturb(unsigned number)
 static void
 judge(void)
 {
+	AWAIT(MINUTE, farm.now > MAX(alpha->wakes_at, beta->wakes_at) + SECOND);
 	AWAIT(MINUTE, runs_on(alpha) || runs_on(beta) || runs_on(third));
 	REQUIRE(web->boots <= 2);
 }
@@ -275,6 +312,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, power_loss);
 	ATF_TP_ADD_TC(tp, missed_volume);
 	ATF_TP_ADD_TC(tp, lost_links);
+	ATF_TP_ADD_TC(tp, dead_daemon);
+	ATF_TP_ADD_TC(tp, frozen_host);
 	ATF_TP_ADD_TC(tp, listed_key);
 	ATF_TP_ADD_TC(tp, switch_reboot);
 	ATF_TP_ADD_TC(tp, without_key);

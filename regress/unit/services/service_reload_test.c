@@ -130,8 +130,27 @@ ATF_TC_BODY(late_flaw, tc)
 	add_guests("services.b: a flaw");
 }
 
+ATF_TC_WITHOUT_HEAD(failover_needs_stop);
+ATF_TC_BODY(failover_needs_stop, tc)
+{
+	struct conf *c[2];
+	char why[SERVICE_TEXT];
+
+	for (int i = 0; i < 2; i++)
+		c[i] = parse_text(CLUSTER "services:\n" GUEST("a"));
+	c[1]->services[0].failover = FAILOVER_RESERVATION;
+	for (int i = 0; i < 2; i++) {
+		ATF_REQUIRE(!services_may_change(c[i], c[!i], 1, ".", ".", why,
+		    sizeof(why)));
+		ATF_CHECK_MATCH("service a stop", why);
+	}
+	conf_free(c[0]);
+	conf_free(c[1]);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, failover_needs_stop);
 	ATF_TP_ADD_TC(tp, slow_guests);
 	ATF_TP_ADD_TC(tp, hanging_guest);
 	ATF_TP_ADD_TC(tp, late_flaw);
