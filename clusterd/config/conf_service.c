@@ -175,8 +175,8 @@ conf_service_advise_failover(const struct conf *c, const struct conf_service *s,
 {
 	return conf_service_is_guest(s) && freed == FREES_VOLUMES &&
 		conf_reservation(c) != NULL && !has_kernel_volume(c, s) ?
-	    "if the guest has no storage or device of its own, stop it, and "
-	    "add  failover: reservation  to its entry" :
+	    "if the guest has no storage or device of its own, upgrade any old "
+	    "nodes, stop the service, and add  failover: reservation  to its entry" :
 	    conf_advise_level(c->quorum.two_node);
 }
 

@@ -171,18 +171,18 @@ disk_queue_advise(const char *cause, char remedy[QUEUE_REMEDY])
 	    0)
 		(void)snprintf(remedy, QUEUE_REMEDY,
 		    "run: echo off >/sys/class/iscsi_session/%s/recovery_tmo; "
-		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; for later "
+		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; # for later "
 		    "logins, add the udev rule for replacement_timeout in "
 		    "clusterd-admin(7)",
 		    name, disk);
 	else if (sscanf(cause, NVME_CAUSE("%31[a-z0-9]"), name) > 0)
 		(void)snprintf(remedy, QUEUE_REMEDY,
-		    "run: echo -1 | tee /sys/class/nvme/%s/*_tmo; for later "
+		    "run: echo -1 | tee /sys/class/nvme/%s/*_tmo; # for later "
 		    "connections, give nvme connect --ctrl-loss-tmo=-1",
 		    name);
 	else
 		(void)strlcpy(remedy,
-		    "set \"no_path_retry queue\" in multipath.conf, then run: "
-		    "multipathd reconfigure",
+		    "set \"no_path_retry queue\" in the section overrides of "
+		    "multipath.conf; then run: multipathd reconfigure",
 		    QUEUE_REMEDY);
 }

@@ -43,17 +43,18 @@ read_record() {
 	[ "$_text" = "$(print_sealed)" ]
 }
 
-# check_record XML: guest_disks.1, against the facts of that file.
+# check_record XML: guest_disks.1, against the facts of that file.  A report cuts long
+# texts, so no path follows "remove".
 check_record() {
 	{ [ "$role" = holder ] && record=$(cat "$state/disks" 2>/dev/null); } ||
 	    read_record "$1" 0 || fail "$1.disks cannot be read: $why; if the XML names the guest's current disks, remove that file"
 	[ -n "$record" ] || return 0
 	_disk=$(print_recorded live | grep -m 1 -vxF -e "$(print_recorded boot; print_fact disk)")
 	[ -z "$_disk" ] ||
-	    refuse $OUTDATED "the guest has written to $_disk: name that and its format in $1; to give it up, stop the service and remove $1.disks"
+	    refuse $OUTDATED "the guest has written to $_disk: name that and its format in $1; to give it up, stop the service and remove the .disks file beside the XML"
 	_disk=$(print_recorded left | grep -m 1 -xF -e "$(print_fact disk)")
 	[ -z "$_disk" ] ||
-	    refuse $OUTDATED "the guest has left $_disk: correct $1; to return to that disk, stop the service and remove $1.disks"
+	    refuse $OUTDATED "the guest has left $_disk: correct $1; to return to that disk, stop the service and remove the .disks file beside the XML"
 }
 
 # load_record XML: the target of a migration continues the record of the source.

@@ -18,7 +18,7 @@ SWITCH_SECONDS=10
 check_live() {
 	ask domstate "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
 	[ "$answer" = running ] ||
-	    fail "the guest is $answer: type virsh resume $uuid on its node, or boot it elsewhere with: service $name move $target --cold"
+	    fail "the guest is $answer: follow the step of health, or boot it elsewhere with: service $name move $target --cold"
 	check_monitor
 	record_change "$1" || fail "$(cat "$state/unwritten"); see: health"
 	cp "$state/live" "$job/xml"

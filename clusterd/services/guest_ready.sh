@@ -26,7 +26,7 @@ check_passed() {
 	$(print_fact network)
 	EOF
 	[ -z "$_passed" ] ||
-	    refuse $FLAWED "a reservation cannot stop the guest's passed-through device ($_passed): remove that device, or the key failover"
+	    refuse $FLAWED "a reservation cannot stop the guest's passed-through device ($_passed): remove that device, or stop the service and remove the key failover"
 }
 
 # check_node XML MOUNT...: these tests also precede each boot.

@@ -124,8 +124,9 @@ step_settle() {
 	exec 9>&-
 	decode "$1" >"$tmp/record"
 	await_none list_losses 120 "this node no longer has, for the reason that \"clustershell health\" gives:"
-	await_none list_failed_units 120 \
-	    "these units have not returned; see \"systemctl status\", or delete their lines in $UPGRADING to go on without them:"
+	_skip=''
+	[ ! -e $UPGRADING ] || _skip=", or delete their lines in $UPGRADING to go on without them"
+	await_none list_failed_units 120 "these units have not returned; see \"systemctl status\"$_skip:"
 	await_none list_new_errors 10 "health has new errors:"
 }
 

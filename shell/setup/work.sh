@@ -118,7 +118,7 @@ survey_units() {
 	    grep ^restarted= "$tmp/look.2" | grep -vxFf "$tmp/look.1"
 	    } | sed 's/^[a-z]*=//; s/ .*//'); do
 		say "refusal=the unit $unit on $1 is starting, stopping or running a" \
-		    "batch; wait for that, or type there: systemctl stop $unit"
+		    "batch; wait for that, or type there: systemctl stop '$unit'"
 	done
 }
 

@@ -361,7 +361,9 @@ advice_decide_step(const struct node *nd, struct next_step s, char *text,
 		const char *name = show_name(nd, s.node);
 
 		if ((member_view(nd->member)->features & FEATURE_0_6) == 0)
-			(void)strlcpy(text, "cluster upgrade", size);
+			(void)strlcpy(text,
+			    "install this version on all nodes; then: cluster upgrade",
+			    size);
 		else
 			(void)snprintf(text, size,
 			    "if this lasts for a minute with all disks back, type: "

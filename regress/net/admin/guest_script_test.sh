@@ -328,7 +328,7 @@ record_body() {
 
 	# A snapshot, its name in the XML, a migration, and a commit.
 	switch_disk top
-	tests spare 15 'written to .*/top: name that'
+	tests spare 15 'written to .*/top: name that.*; to give it up[^/]*$'
 	tests holder 15 'written to .*/top'
 	point "$XML" top
 	tests spare 0 .
@@ -338,7 +338,7 @@ record_body() {
 	atf_check -o inline:'77\n' stat -c %u "$VOLUME/top"
 	: >$FILES.held
 	switch_disk base
-	tests spare 15 'has left .*/top'
+	tests spare 15 'has left .*/top.*; to return[^/]*$' # a cut path could name another file
 	point "$XML" restored
 	tests spare 0 .
 	point "$XML" base

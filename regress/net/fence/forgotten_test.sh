@@ -127,7 +127,7 @@ late_body() {
 	atf_check -s exit:1 grep 'gamma is \(fenced\|cut off\)' "$D/alpha/log"
 	lab kill gamma && lab loss gamma 0 && lab start gamma || atf_fail "gamma does not reboot"
 	await_mount gamma
-	await_finding alpha 'error FENCE_KEYS[^;]*; next: cluster upgrade'
+	await_finding alpha 'error FENCE_KEYS[^;]*; next: install [^;]*; then: cluster upgrade'
 	lab kill beta && install_build beta "$O" && lab start beta || atf_fail "no upgrade"
 	await_mount beta
 	eventually 60 is_armed || atf_fail "the error stays: $(cat health)"

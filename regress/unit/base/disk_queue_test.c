@@ -42,9 +42,7 @@ follow_remedy(void)
 
 	disk_queue_advise(cause, remedy);
 	atf_utils_create_file("remedy", "%s\n", remedy);
-	expect_after(
-	    "sed 's/^run: //; s/; for later.*//; s|/sys/||g' remedy | sh -e",
-	    "");
+	expect_after("sed 's/^run: //; s|/sys/||g' remedy | sh -e", "");
 }
 
 static void
