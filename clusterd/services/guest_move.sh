@@ -65,14 +65,17 @@ check_memory() {
 	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
 }
 
-# libvirt 9 replaces the cause with the end of its own connection to the target.
+# libvirt 9 replaces the cause with the end of its own connection to the target.  Its
+# log may have the cause, or an error of another client.  Those entries have no identifier.
 find_cause() {
 	_closed='^End of file while reading data'
+	! quote_error | grep -v "$_closed" || return 0
+	: >"$job/vague"
 	timeout 5 journalctl --sync >/dev/null 2>&1
-	quote_error | grep -v "$_closed" ||
-	    journalctl -q -o cat -p err -t libvirtd -t virtqemud \
-	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null | grep -m 1 -v "$_closed" ||
-	    echo "the connection to its daemon has ended; see its log on both nodes" | tee "$job/vague"
+	_logged=$(journalctl -q -o cat -p err _UID=0 _COMM=libvirtd _COMM=virtqemud \
+	    --since "@$(stat -c %.6Y "$job/xml")" 2>/dev/null |
+	    grep -m 1 -v -e "$_closed" -e 'successfully aborted')
+	printf '%s\n' "a connection has ended${_logged:+, after: $_logged}; see its log on both nodes"
 }
 
 # copy_guest SERIAL NODE ADDRESS: the process of the transient unit.

@@ -48,7 +48,8 @@ write_mocks() {
 	"$@" >/dev/null 2>&1 &
 	EOF
 	printf '#!/bin/sh\necho loaded\n' >bin/systemctl
-	printf '#!/bin/sh\necho Connection refused\n' >bin/journalctl
+	# libvirt's entries have no identifier, so -t finds none.
+	printf '#!/bin/sh\ncase $* in *_COMM=libvirtd*) cat %s/journal ;; esac\n' "$PWD" >bin/journalctl
 	chmod 755 bin/*
 	PATH=$PWD/bin:$O/bin:$PATH
 }
@@ -243,7 +244,13 @@ send_body() {
 	atf_check -s exit:10 "$GUEST" abort web-1 5
 	set_phase sending 7
 	echo 'echo error: End of file while reading data; false' >on.migrate
-	sends 7 1 'libvirt: Connection refused'
+	echo 'Connection refused' >journal
+	sends 7 19 'libvirt: .*Connection refused'
+	atf_check -s exit:10 "$GUEST" abort web-1 7
+	set_phase sending 10
+	echo 'migration successfully aborted' >journal
+	sends 10 19 'see its log on both nodes'
+	atf_check -s exit:10 "$GUEST" abort web-1 10
 
 	# The source's qemu outlives this success.
 	set_phase sending 6
