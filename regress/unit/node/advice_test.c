@@ -161,7 +161,7 @@ ATF_TC_BODY(voteless, tc)
 	EXPECT(1, 2, STANDING_FENCING, "^repair its .*switch m2 off",
 	    NOTHING_SAID, "^why fence$", "^why fence$", NOTHING_SAID);
 	site_off(s, BIT(0));
-	EXPECT(1, 2, STANDING_RIVAL, "switch only m1 off" UNLESS, NOTHING_SAID,
+	EXPECT(1, 2, STANDING_RIVAL, "switch only m1 off", NOTHING_SAID,
 	    "^why fence$", "^why fence$", NOTHING_SAID);
 	(void)site_command(s, 1, "fence-confirm", "m0");
 	EXPECT(1, 2, STANDING_FENCING,
