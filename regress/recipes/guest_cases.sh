@@ -19,13 +19,13 @@ begin_case() {
 	qemu=$(on alpha 'pgrep qemu-system')
 }
 
-# has_booted TIMES: since the case began.  One qemu remains.
+# has_booted TIMES: since the case began.  One qemu remains, besides a pair's www.
 has_booted() {
 	is_writing gamma web $((booted + $1))
 	find_holder web
 	for node in $NODES; do
 		[ "$node" = "$holder" ] || grep -q off "$D/power/$node" ||
-		    soon "$node" '! pgrep qemu-system'
+		    soon "$node" '! pgrep -a qemu-system | grep -v guest=www,'
 	done
 }
 
