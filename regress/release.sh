@@ -108,7 +108,7 @@ print_attempts() {
 		count=$((count + 1)) sum=$((sum + seconds))
 		printf '%-26s %5d s  %s\n' "${run##*/}" "$seconds" \
 		    "$(grep -av '^make' "$run/output" | tail -n 1)"
-		[ -n "$(list_faults "$run")" ] || grep -aE '^skipped |  ->  skipped' "$run/output"
+		[ -n "$(list_faults "$run")" ] || grep -aE '^skipped|  ->  skipped' "$run/output"
 	done
 	echo "$count attempts have taken $((sum / 3600)).$((sum % 3600 / 360)) hours"
 }
