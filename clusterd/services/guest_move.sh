@@ -161,6 +161,14 @@ is_paused_by_job() {
 	esac
 }
 
+# If the abort arrives just as the switch begins, qemu 7.2 waits for ever for the order
+# to continue.  qemu accepts ours only for a cancelled copy, which can only fail.
+cancel_job() {
+	ask domjobabort "$uuid"
+	[ $? = 137 ] || ask qemu-monitor-command "$uuid" \
+	    '{"execute": "migrate-continue", "arguments": {"state": "cancelling"}}'
+}
+
 # libvirt's job outlives virsh.  It may complete, or leave the guest paused.
 recover_source() {
 	[ -e "$job/virsh" ] && [ ! -e "$job/copied" ] || return 0
@@ -173,7 +181,7 @@ recover_source() {
 		: >"$job/copied"
 		return
 	fi
-	ask domjobabort "$uuid"
+	cancel_job
 	ask domjobinfo "$uuid" && printf '%s\n' "$answer" | grep -q '^Job type: *None' &&
 	    ask domstate --reason "$uuid" || return
 	case $answer in "shut off"*) return 1 ;; esac
@@ -198,7 +206,7 @@ end_migration() {
 	[ ! -e "$job/ended" ] || return 0
 	: >"$job/aborted"
 	if ! flock -n "$job" true; then
-		[ ! -e "$job/virsh" ] || ! find_qemu || ask domjobabort "$uuid"
+		[ ! -e "$job/virsh" ] || ! find_qemu || cancel_job
 	fi
 	{
 		flock -w 1 8 && { [ -e "$job/ended" ] || recover_source; } && : >"$job/ended"

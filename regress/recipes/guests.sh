@@ -180,13 +180,17 @@ try_freeze_during_copy() {
 	has_stayed
 }
 
+# The other threads of qemu preempt that of the copy, which provokes the race of cancel_job().
 try_freeze_at_switch() {
 	begin_copy
+	must alpha "taskset -a -p 1 $qemu >/dev/null && chrt -a -r -p 1 $qemu &&
+	    chrt -o -p 0 \$(ps -L -o tid=,comm= -p $qemu | awk '/migration|mig.src.main/ { print \$1 }')"
 	must alpha 'gfs freeze -t 2m /srv/data -- \
 	    sh -c "timeout 5 virsh migrate-setspeed web 10000; sleep 40"'
 	wait "$mover" || : # the guest may stay or move
 	cat "$D/moved"
 	has_booted 0
+	[ "$holder" != alpha ] || must alpha "chrt -a -o -p 0 $qemu"
 }
 
 try_mount_dies() {

@@ -279,6 +279,8 @@ abort_body() {
 	cat >on.migrate <<-'EOF'
 	printf '\rMigration: [  7 %%]\rMigration: [42.50 %%]'
 	until grep -q domjobabort calls; do sleep 0.05; done
+	# The abort has met the switch.
+	until grep -q 'migrate-continue.*cancelling' calls; do sleep 0.05; done
 	echo 'paused (migrating)' >state
 	false
 	EOF
