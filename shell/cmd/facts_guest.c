@@ -34,6 +34,7 @@
 #include <libgen.h>
 #include <stdarg.h>
 
+#include "base/compat_expat.h"
 #include "base/small_file.h"
 #include "config/conf_path.h"
 #include "facts.h"
@@ -571,7 +572,7 @@ parse_text(struct guest *g, const char *text, int len)
 	XML_SetEndDoctypeDeclHandler(g->parser, refuse_doctype);
 	if (XML_Parse(g->parser, text, len, XML_TRUE) != XML_STATUS_OK)
 		refuse(g, "%s is damaged in line %lu: %s; correct it", g->file,
-		    (unsigned long)XML_GetCurrentLineNumber(g->parser),
+		    xml_line(g->parser),
 		    XML_ErrorString(XML_GetErrorCode(g->parser)));
 	XML_ParserFree(g->parser);
 	if (!g->has_name || !g->has_uuid)
