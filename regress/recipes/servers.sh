@@ -52,10 +52,9 @@ haproxy() {
 	add_entry
 	example
 	soon gamma "$FETCH"
-	holder=$(on gamma 'clustershell service' | awk '$1 == "front" { print $3 }')
-	must "${holder:?}" 'ip address | grep 10.0.0.54 && systemctl stop haproxy'
+	must alpha 'ip address | grep 10.0.0.54 && systemctl stop haproxy'
 	began=$(date +%s%3N)
-	soon "$holder" '! ip address | grep 10.0.0.54'
+	soon alpha '! ip address | grep 10.0.0.54'
 	took=$(($(date +%s%3N) - began))
 	soon gamma "$FETCH"
 }
