@@ -52,9 +52,10 @@ haproxy() {
 	add_entry
 	example
 	soon gamma "$FETCH"
-	must alpha 'ip address | grep 10.0.0.54 && systemctl stop haproxy'
+	holder=$(on gamma 'clustershell service' | awk '$1 == "front" { print $3 }')
+	must "${holder:?}" 'ip address | grep 10.0.0.54 && systemctl stop haproxy'
 	began=$(date +%s%3N)
-	soon alpha '! ip address | grep 10.0.0.54'
+	soon "$holder" '! ip address | grep 10.0.0.54'
 	took=$(($(date +%s%3N) - began))
 	soon gamma "$FETCH"
 }
