@@ -5,7 +5,7 @@
 # kernels.sh BUILD: runs test cases on several kernels, each in one guest of
 # on-kernel, and ends with the line "N passed, N failed, N skipped".  KERNELS
 # and CASES replace the lists below.  With EVERY=n the cases that support it do
-# an nth of their work; the default keeps a guest to a few minutes.
+# an nth of their work; the default in a guest is 11.
 # kernels.sh -l: prints the kernels.
 
 set -u
@@ -13,7 +13,8 @@ all='6.1 6.12 host'
 [ "$1" != -l ] || exec echo "$all"
 here=$(cd "$(dirname "$0")" && pwd)
 O=$(cd "$1" && pwd) || exit 1
-export O
+# Under emulation on a busy machine, the cases need more than half an hour.
+export O GUEST_SECONDS="${GUEST_SECONDS:-5400}"
 : "${KERNELS:=$all}"
 : "${CASES:=
 	net/fs/matrix_test:alone
