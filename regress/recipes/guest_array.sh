@@ -42,9 +42,12 @@ up_mock() {
 	cp "$O/regress/rig/net/reservations.so" "$O/regress/rig/net/array" \
 	    "$O/recipes/product/usr/sbin/clusterd-reserve" "$D/keys"
 	echo '#!/bin/sh' >"$D/keys/enforce"
+	# A loop device turns the conflict of a flush into EIO.  In a write with FUA, that
+	# would look like a lost path, and demand a reboot.
 	for _name in $NODES; do
-		echo "[ -e type ] && [ ! -e key.$(print_path "$_name") ] && heal= || heal=heal"
-		echo "./array $D/array $_name \$heal refuse >/dev/null 2>&1"
+		echo "[ -e type ] && [ ! -e key.$(print_path "$_name") ] &&
+		    rule='fail write,zero,discard EBADE' || rule='heal fail'"
+		echo "./array $D/array $_name \$rule >/dev/null 2>&1"
 	done >>"$D/keys/enforce"
 	mkdir -p "$D/patch/usr/sbin"
 	cat >"$D/patch/usr/sbin/clusterd-reserve" <<-EOF
