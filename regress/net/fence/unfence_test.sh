@@ -262,6 +262,7 @@ driver() {
 		case \$k in action) action=\$v ;; self) self=\$v ;; esac
 	done
 	[ \$action != off ] || exit 2
+	[ \$action != settle ] || exit 0 # it opens no disk
 	[ \$action != on ] || rm -f $PWD/login.\$self
 	[ -e $PWD/login.\$self ] || exec echo "on LIO, it waits"
 	echo "volume data: path sdx refuses this node's key" >&2
