@@ -5,15 +5,22 @@ CATCHERS := $(sort $(shell sed -n 's/^[0-9][0-9]* \([a-z_]*\)[@ ].*/\1/p' \
 catcher = $(basename $(firstword $(wildcard \
     $(addsuffix /$(1)_test.c,regress/unit/* regress/conf regress/gfs))))
 
+# One command for each catcher: together, the lists exceed the size of an argument.
+define write_link_list
+@mkdir -p $(O)/regress/mutants && \
+    echo '$(strip $(LINK_$(call catcher,$(1))))' >$(O)/regress/mutants/$(1).link
+
+endef
+
 # All bugs of MUTANTS that need no real mount, or those named in ONLY.
 # Planted copies have no comments, so FALLTHROUGH is missing from them.
 mutants: $(O)/regress/sim $(O)/regress/gfs/mount.a $(O)/build_version.o \
     $(foreach c,$(CATCHERS),$(O)/$(call catcher,$(c)))
+	$(foreach c,$(CATCHERS),$(call write_link_list,$(c)))
 	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS) -Wno-implicit-fallthrough' \
 	    MOUNT_OBJS='$(O)/regress/gfs/mount.a $(O)/build_version.o $(MOUNT_GFS_LIBS) -lbsd' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
 	    SIM_OBJS='$(strip $(LINK_regress/sim))' \
-	    $(foreach c,$(CATCHERS),$(c)_OBJS='$(strip $(LINK_$(call catcher,$(c))))') \
 	    sh regress/mutants/mutants.sh $(O) $(ONLY)
 
 # For choose.sh: a line for each catcher, with its objects from regress/.

@@ -7,7 +7,7 @@
 # Also shrinks the first failing run of the first of them, unless SHRINK is "none".
 # Run it by `make mutants`, which has built BUILD and set CC_CORE, the command
 # that compiles a source of the core, LD_SIM, the one that links, what is
-# linked: SIM_OBJS, and MODEL_OBJS for each model; and JOBS, how many bugs are
+# linked: SIM_OBJS, and a file MODEL.link for each model; and JOBS, how many bugs are
 # tried at a time.  With REMEMBER=1 the seeds or cases that caught them are written
 # into MUTANTS, to be the first that are tried.  Without numbers, those that real mounts
 # catch are left out, or with MOUNTED=1 all others.
@@ -48,7 +48,7 @@ by_model() {
 	first=
 	case $1 in *@*) first=${1#*@} ;; esac
 	set -- "${1%@*}"
-	eval "objs=\$${1}_OBJS"
+	read -r objs <"$dir/$1.link" || exit 1
 	$LD_SIM -Wl,-s -o "$dir/$1-$number" $objects $objs || exit 1
 	mkdir -p "$dir/$number.run" || exit 1
 	cases=$("$dir/$1-$number" -l | sed -n 's/^ident: //p')
