@@ -117,7 +117,7 @@ tools_body() {
 	must alpha 'pcs resource create web ocf:pacemaker:Dummy'
 	follow_manual alpha clusterd-pacemaker.7 'resource create data'
 	soon alpha 'pcs resource | grep -c Started | grep -x 2'
-	must alpha 'pcs resource ungroup service'
+	must alpha 'pcs resource ungroup site'
 	follow_manual alpha clusterd-pacemaker.7 'resource clone'
 
 	lab kill gamma
