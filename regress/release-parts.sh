@@ -15,6 +15,12 @@ check_all_cases() {
 	    SCSI=yes KERNEL=yes PACEMAKER=all PROVIDERS=yes make check-full
 }
 
+# Only the overlay of the recipes has an NFS server.
+check_nfs_names() {
+	make_parallel all && regress/recipes/with-tools sh -c 'sh regress/deps.sh recipes &&
+	    kyua debug -k build/regress/Kyuafile net/fs/names_test:guests'
+}
+
 kernels=$(sh regress/interop/kernels.sh -l) &&
     systems=$(sh regress/systems/run.sh -l) &&
     recipes=$(sh regress/systems/recipes.sh -l) &&
@@ -32,6 +38,7 @@ done
 for each in $recipes; do
 	part "recipe-$each" make check-recipes RECIPES="$each"
 done
+part nfs-names check_nfs_names
 part stock make check-stock
 for each in $simulations; do
 	part "$each" make_parallel "$each" FIRST="$TEST_SEED" SEEDS=500
