@@ -70,7 +70,7 @@ diskfence_get_slot(struct diskfence_slot *b, const void *data, size_t len)
 		o->nonce = rbuf_u64(&r);
 		o->epoch = rbuf_u64(&r);
 		sane &= o->node >= 1 && o->node <= DISKFENCE_NODES &&
-		    o->inc != 0 && o->nonce != 0;
+		    o->inc != 0 && o->nonce != 0 && flag <= 1;
 	}
 	b->nanswers = rbuf_count(&r, DISKFENCE_ANSWERS);
 	for (i = 0; i < b->nanswers; i++) {
