@@ -81,6 +81,8 @@ refused_body() {
 	quorate
 	atf_check $L sh alpha -- $O/sbin/mount.gfs $(cat $D/loop) /srv/data -o noatime
 	stop_daemon alpha
+	touch alias
+	atf_check $L sh alpha -- mount --bind $(cat $D/loop) $PWD/alias
 	# On this node the device path now leads to another device.
 	atf_check $L sh alpha -- mount --bind /dev/null $(cat $D/loop)
 	lab boot alpha
@@ -88,9 +90,9 @@ refused_body() {
 	atf_check -s not-exit:0 -e match:'not connected|connection abort' $L sh alpha -- ls /srv/data
 	atf_check -o match:'fs  +data is not mounted on /srv/data yet: ' $L sh alpha -- $CS -c status
 	atf_check -o match:'not mounted on /srv/data yet, and tried again' $L sh alpha -- $CS -c events
+	# A manual mount need not wait for a retry.  Only the alias works, so no retry wins.
+	atf_check $L sh alpha -- $O/sbin/mount.gfs $PWD/alias /srv/data -o nosuid,commit=2
 	atf_check -e ignore $L sh alpha -- umount $(cat $D/loop)
-	# A manual mount need not wait for the next retry.
-	atf_check $L sh alpha -- $O/sbin/mount.gfs $(cat $D/loop) /srv/data -o nosuid,commit=2
 	works alpha by-hand
 	# The remount keeps the options.
 	stop_daemon alpha
