@@ -2,7 +2,9 @@
 # Copyright (c) 2026 The clusterd authors
 """Uses O_DIRECT as virtual machines and databases do.
 
-direct.py counts FILE SYS	compares requests with the counters of the disk SYS
+direct.py counts FILE SYS [PIDS]
+				compares requests with the counters of the disk SYS;
+				with PIDS, counts only the bytes that those read
 direct.py kinds DIR		sends the requests that must use the cache
 direct.py async FILE N		submits N writes with io_submit(2), and waits
 direct.py threads FILE N	the same with N threads in pwrite(2)
@@ -52,11 +54,18 @@ def get(fd: int, size: int, off: int) -> bytes:
     return buf[: os.preadv(fd, [buf], off)]
 
 
-def counts(path: str, disk: str) -> None:
+def count_read_bytes(pid: str) -> int:
+    with open(f"/proc/{pid}/io", encoding="ascii") as f:
+        return int(dict(line.split(":") for line in f)["read_bytes"])
+
+
+def counts(path: str, disk: str, pids: str = "") -> None:
     def counters() -> list[int]:
         with open(disk + "/stat", encoding="ascii") as f:
             v = [int(word) for word in f.read().split()]
-        return [v[0], v[2] * 512, v[6] * 512, v[15]]
+        # Another test's search for a UUID reads one block of every disk.
+        read = sum(map(count_read_bytes, pids.split())) if pids else v[2] * 512
+        return [v[0], read, v[6] * 512, v[15]]
 
     def each(what: str, call: Callable[[int], object], want: list[int]) -> None:
         before = counters()

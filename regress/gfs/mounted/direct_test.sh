@@ -52,12 +52,13 @@ unmount_local() {
 atf_test_case requests cleanup
 requests_head() { needs python3 losetup; }
 requests_body() {
+	[ -e /proc/self/io ] || atf_skip "the kernel does not count reads"
 	for shape in 512:4096:defaults 512:1024:defaults 4096:4096:disk_timeout=60; do
 		attach image "${shape%%:*}"
 		shape=${shape#*:}
 		# The sync(2) of any other program would add a commit to the counts.
 		mount_local "${shape%:*}" "${shape#*:},syncfs=off"
-		atf_check python3 "$PY" counts mnt/f "$sys"
+		atf_check python3 "$PY" counts mnt/f "$sys" "$(servers)"
 		atf_check python3 "$PY" kinds mnt
 		unmount_local
 		detach image || atf_fail "the loop device stays"
