@@ -57,11 +57,11 @@ up_mock() {
 	chmod 755 "$D/keys/enforce" "$D/patch/usr/sbin/clusterd-reserve"
 }
 
-# lose_array NODES, regain_array NODES: their requests wait meanwhile.
+# lose_array NODES [KINDS], regain_array NODES: their requests wait meanwhile.
 lose_array() {
 	for _name in $1; do
 		: >"$D/keys/silent.$(print_path "$_name")"
-		"$L" array "$_name" stall any
+		"$L" array "$_name" stall "${2:-any}"
 	done
 }
 

@@ -103,9 +103,8 @@ try_frozen_host() {
 	has_booted 1
 }
 
-# A refused write would end the mount, and the guest with it.
-try_hung_engine() {
-	lose_array alpha
+# Call it without the array: a refused write would end the mount, and the guest with it.
+hang_engine() {
 	resumes=$(on alpha 'journalctl -u clusterd | grep -c "resumed, because"')
 	must alpha 'pkill -STOP -f "^clusterd: engine"'
 	is_frozen
@@ -115,6 +114,23 @@ try_hung_engine() {
 	regain_array alpha
 	has_booted 1
 	must alpha "journalctl -u clusterd | grep -c 'resumed, because' | grep -x $resumes"
+}
+
+# The guest usually waits for a read, but the array may also hold a commit.
+try_hung_engine() {
+	refusals=$("$L" array alpha count failed)
+	lose_array alpha
+	hang_engine
+	[ "$refusals" = "$("$L" array alpha count failed)" ] || { cut_power alpha && power_on alpha; }
+}
+
+# A mount that is killed during a write keeps its node out until a reboot.
+try_hung_write() {
+	lose_array alpha write
+	hang_engine
+	soon alpha 'clustershell health 2>&1 | grep "needs a reboot"'
+	cut_power alpha
+	power_on alpha
 }
 
 # systemd cannot end the daemon's unit while a mount waits for its disk.
