@@ -127,6 +127,7 @@ try_hung_engine() {
 # A mount that is killed during a write keeps its node out until a reboot.
 try_hung_write() {
 	lose_array alpha write
+	soon alpha "$D/keys/array $D/array alpha count held | grep -vx 0"
 	hang_engine
 	soon alpha 'clustershell health 2>&1 | grep "needs a reboot"'
 	cut_power alpha
