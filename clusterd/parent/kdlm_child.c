@@ -7,7 +7,8 @@
  *
  * Other nodes wait for its acknowledgements, so it is killed if it does not
  * answer pings.  The kernel may block its exit for ever, so the machine reboots
- * without waiting for that.
+ * without waiting for that.  The services of other nodes cannot see that they
+ * wait for it, so the timeout must stay below SILENCE_US of runner_check.c.
  */
 
 #include <errno.h>
