@@ -301,12 +301,20 @@ reports_mmap() {
 	fi
 }
 
+# The fenced guest rejoins and mounts by itself.  If it were killed as a member,
+# alpha's unmount would wait for a second fence.
+stop_fenced_guest() {
+	eventually beta "[ \$(grep -c 'data: mounted on' /log) = 2 ]" &&
+	    beta "kill \$(cat /run/clusterd/pid)" &&
+	    eventually grep 'beta: .*left cleanly' "$D/alpha/log"
+}
+
 # The guest's last file is only in its journal when alpha fences it.
 fence_guest() {
 	beta "echo last >/srv/data/last; sync /srv/data/last" &&
 	    alpha "$SHELL_TO --yes -c 'fence beta'" &&
 	    alpha "timeout 300 grep -x last /srv/data/last" &&
-	    grep 'replayed in [0-9]* ms' "$D/alpha/log" &&
+	    grep 'replayed in [0-9]* ms' "$D/alpha/log" && stop_fenced_guest &&
 	    beta "cat /log; ! grep forbidden /log" && lab kill beta &&
 	    lab umount alpha && fsck.gfs2 -n "$D/volume.img"
 }
