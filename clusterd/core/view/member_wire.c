@@ -618,6 +618,20 @@ member_stored_outdated(const void *data, size_t len)
 	return rbuf_u16(&r) < STORED_VERSION && !r.err;
 }
 
+/*
+ * An impossible count is no proof of a fence.  The rest of the state is kept,
+ * because a refusal would forget the victims.
+ */
+static void
+mark_cut_members(struct member_stored *s, unsigned ncut)
+{
+	for (unsigned i = 1; i <= ncut; i++)
+		if (i > s->n || !s->members[s->n - i].victim)
+			return;
+	for (unsigned i = 1; i <= ncut; i++)
+		s->members[s->n - i].cut = true;
+}
+
 bool
 member_stored_decode(struct member_stored *s, const void *data, size_t len)
 {
@@ -646,8 +660,8 @@ member_stored_decode(struct member_stored *s, const void *data, size_t len)
 	}
 	flags = rbuf_u8(&r);
 	s->whole = flags != 0;
-	for (i = 1; i < flags && i <= s->n; i++)
-		s->members[s->n - i].cut = s->members[s->n - i].victim;
+	if (s->whole)
+		mark_cut_members(s, flags - 1);
 	electorate_get(&r, &s->elect);
 	get_attempts(&r, &s->attempts);
 	get_prim(&r, &s->since);

@@ -846,6 +846,49 @@ ATF_TC_BODY(stored_state_is_checked, tc)
 	wbuf_free(&w);
 }
 
+/* Decodes three entries with that `whole`; masks have a bit for each entry. */
+static unsigned
+decode_cut_mask(unsigned victims, unsigned whole)
+{
+	struct member_stored s = { .n = 3, .whole = true };
+	const size_t whole_at = 24 + 3 * 11; /* header and entries */
+	unsigned cut = 0;
+	struct wbuf w;
+
+	for (unsigned i = 0; i < 3; i++) {
+		s.members[i].node = (uint16_t)(i + 1);
+		s.members[i].victim = (victims >> i & 1) != 0;
+	}
+	wbuf_init(&w, 4096);
+	member_stored_encode(&s, &w);
+	ATF_REQUIRE_EQ(1, w.data[whole_at]);
+	w.data[whole_at] = (uint8_t)whole;
+	ATF_REQUIRE(member_stored_decode(&s, w.data, w.len));
+	ATF_REQUIRE(s.n == 3 && s.whole == (whole != 0));
+	for (unsigned i = 0; i < 3; i++) {
+		ATF_REQUIRE_EQ((victims >> i & 1) != 0, s.members[i].victim);
+		cut |= (unsigned)s.members[i].cut << i;
+	}
+	wbuf_free(&w);
+	return cut;
+}
+
+ATF_TC_WITHOUT_HEAD(stored_cut_count);
+ATF_TC_BODY(stored_cut_count, tc)
+{
+	static const unsigned claimed[256] = { [2] = 4, [3] = 6, [4] = 7 };
+
+	for (unsigned victims = 0; victims < 8; victims++) {
+		for (unsigned whole = 0; whole < 256; whole++) {
+			bool valid = (claimed[whole] & ~victims) == 0;
+
+			ATF_REQUIRE_EQ_MSG(valid ? claimed[whole] : 0,
+			    decode_cut_mask(victims, whole),
+			    "victims %u, whole %u", victims, whole);
+		}
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, one_node);
@@ -879,5 +922,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, left_out_for_nothing);
 	ATF_TP_ADD_TC(tp, garbage_from_a_peer);
 	ATF_TP_ADD_TC(tp, stored_state_is_checked);
+	ATF_TP_ADD_TC(tp, stored_cut_count);
 	return atf_no_error();
 }
