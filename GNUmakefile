@@ -97,7 +97,7 @@
 # Variables: SAN=address,undefined  COV=1  CC=clang  V=1  O=directory  WERROR=1
 # CC, AR, CPPFLAGS, CFLAGS, LDFLAGS and SOURCE_DATE_EPOCH have their usual meaning.
 
-VERSION	:= 0.6.0
+VERSION	:= 0.7.0
 O	?= build$(if $(SAN),-san)$(if $(COV),-cov)
 
 prefix		?= /usr/local

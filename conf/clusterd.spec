@@ -22,7 +22,7 @@
 %global on_host $([ ! -d /run/systemd/system ] || echo systemd-run -q --collect -pType=oneshot)
 
 Name:		clusterd
-Version:	0.6.0
+Version:	0.7.0
 Release:	1%{?dist}
 Summary:	Cluster daemon with a shared file system
 License:	ISC

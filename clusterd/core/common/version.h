@@ -99,6 +99,8 @@
 #define FEATURE_0_5	FEATURE_BIT(37)
 /* Every change of version 0.6. */
 #define FEATURE_0_6	FEATURE_BIT(38)
+/* Every change of version 0.7. */
+#define FEATURE_0_7	FEATURE_BIT(39)
 
 /* The features of a view with a node of each release in regress/release-list. */
 #define FEATURES_SECOND	(FEATURES_FIRST | FEATURE_BEQUEST | FEATURE_EVIDENCE | \
@@ -114,8 +116,9 @@
 #define FEATURES_FIFTH	(FEATURES_FOURTH | FEATURE_0_3)
 #define FEATURES_SIXTH	(FEATURES_FIFTH | FEATURE_0_4)
 #define FEATURES_SEVENTH (FEATURES_SIXTH | FEATURE_0_5)
+#define FEATURES_EIGHTH	(FEATURES_SEVENTH | FEATURE_0_6)
 /* ... and of this build. */
-#define FEATURES	(FEATURES_SEVENTH | FEATURE_0_6)
+#define FEATURES	(FEATURES_EIGHTH | FEATURE_0_7)
 #ifdef WIRE_NEXT
 #define WIRE_VERSION	2
 #define FEATURE_PAD	FEATURE_BIT(1)
