@@ -26,6 +26,7 @@
 #   make format-check    check every .c file with clang-format
 #   make format          rewrite every .c file with clang-format
 #   make conf-golden     regenerate the golden files of configuration errors
+#   make conf-schema     regenerate the JSON Schema of cluster.yaml
 #   make fuzz-seeds      regenerate the seeds of the fuzzers
 #   make health-manual   regenerate clusterd-health(7)
 #
@@ -121,6 +122,7 @@ wants	= $(if $(filter $(2),$(MAKECMDGOALS)),$(1))
 NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,build,sim-%) \
 	   $(call wants,demo,demo transcript) \
+	   $(if $(filter 1,$(KEEP)),$(call wants,keep,demo)) \
 	   $(call wants,kyua,mutants) \
 	   $(call wants,test,check-fast mutants-mounted gfs-soak) \
 	   $(call wants,check,check) \
@@ -359,9 +361,10 @@ check-repeat:
 transcript: all
 	@sh regress/lab/transcript.sh $(O)
 
+# On nodes that are kept, the user may run any program.
 demo:
 	@+$(MAKE) $(PARALLEL) $(addprefix $(O)/,bin/clustershell sbin/clusterd sbin/mount.gfs sbin/umount.fuse.gfs \
-	    sbin/mkfs.gfs sbin/fsck.gfs)
+	    sbin/mkfs.gfs sbin/fsck.gfs) $(if $(filter 1,$(KEEP)),product)
 	@sh regress/lab/demo.sh $(O)
 
 lint: all

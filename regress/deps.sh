@@ -7,11 +7,12 @@
 #   provider the headers for clusterd-provider-corosync
 #   run      build, gateway, provider, and the users of the engine and of mounts
 #   demo     run, and the tools of the lab
+#   keep     demo, man(1) and an editor, for the nodes of KEEP=1 make demo
 #   kyua     build, kyua and ATF
-#   test     demo, kyua, and gfs2-utils as a judge
+#   test     demo, kyua, and gfs2-utils, PyYAML and jsonschema as judges
 #   lint     kyua, and the checkers of sources and manuals
 #   check    test, and mandoc
-#   rest     check, lint, and the other cluster stacks and servers that tests run
+#   rest     check, lint, keep, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
 #   vm, qemu, array, two, programs, html, stock
 #            the tools of one make target each
@@ -88,7 +89,16 @@ optional() {
 	clients:apt-get)
 		echo libcfg-dev libcmap-dev libcpg-dev libquorum-dev \
 		    libvotequorum-dev ;;
-	test:*) echo e2fsprogs gfs2-utils git kmod python3 socat ;;
+	keep:zypper) echo man "$(command -v vi >/dev/null || echo vim)" ;;
+	keep:dnf) echo man-db "$(command -v vi >/dev/null || echo vim-minimal)" ;;
+	keep:apt-get) echo man-db "$(command -v vi >/dev/null || echo vim-tiny)" ;;
+	test:*)
+		echo e2fsprogs gfs2-utils git kmod python3 python3-jsonschema socat
+		case $manager in
+		apt-get) echo python3-yaml ;;
+		dnf) echo python3-pyyaml ;;
+		zypper) echo python3-PyYAML ;;
+		esac ;;
 	check:*) echo mandoc ;;
 	format:apt-get) echo clang-format ;;
 	format:dnf) echo clang-tools-extra ;;
@@ -156,11 +166,11 @@ expand() {
 	build | clients | format | gateway | guest | html | lab | provider | stock) set -- ;;
 	fuzz | model) set -- build ;;
 	run | deb | kyua | rpm) set -- build gateway provider ;;
-	array | demo | programs | qemu | two | vm) set -- run lab ;;
+	array | demo | keep | programs | qemu | two | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
 	lint) set -- kyua format deb ;;
 	check) set -- test ;;
-	rest) set -- check lint guest bench clients rpm model ;;
+	rest) set -- check lint keep guest bench clients rpm model ;;
 	bench | kernels | scsi) set -- test guest ;;
 	providers) set -- bench clients ;;
 	recipes) set -- lab guest ;;
