@@ -168,6 +168,7 @@ fi
 %{_prefix}/lib/tmpfiles.d/*
 %{_prefix}/lib/udev/rules.d/*
 %{_datadir}/bash-completion
+%{_datadir}/clusterd
 %{_mandir}/man[578]/*
 %exclude %{_sbindir}/clusterd-libdlm
 %exclude %{_prefix}/lib/systemd/system/clusterd-lvmlockd*.service

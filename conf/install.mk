@@ -9,6 +9,8 @@ sysusersdir	?= $(prefix)/lib/sysusers.d
 tmpfilesdir	?= $(prefix)/lib/tmpfiles.d
 udevdir		?= $(prefix)/lib/udev/rules.d
 docdir		?= $(prefix)/share/doc/clusterd
+# Editors read the schema here: packages compress or omit the files of docdir.
+pkgdatadir	?= $(prefix)/share/clusterd
 completionsdir	?= $(prefix)/share/bash-completion/completions
 # Our libdlm must stay out of the search path of ld.so(8).
 pkglibdir	?= $(libdir)/clusterd
@@ -22,7 +24,7 @@ firewalldir	?= $(if $(filter /usr,$(prefix)),/usr/lib,$(sysconfdir))/firewalld/s
 INSTALL_MAN	:= $(wildcard man/*.[3578])
 # The other files of conf/ are installed as examples.
 INSTALL_CONF	:= $(filter-out %.mk %.pc %.service %.timer %.sysusers %.tmpfiles %.rules %.bash %.generator \
-		   %.needrestart %.sh %.spec %.xml,$(wildcard conf/*))
+		   %.css %.needrestart %.schema.json %.sh %.spec %.xml,$(wildcard conf/*))
 HELPERS		:= mount.gfs umount.gfs umount.fuse.gfs mount.fuse.gfs mount.clusterd fsck.gfs fsck.fuse.gfs
 HELPERS		+= mount.fuseblk.gfs umount.fuseblk.gfs
 # GFS2=yes: mount -t gfs2 is mount.gfs, too.
@@ -39,6 +41,7 @@ CHECKER_TARGET	:= $(if $(OWN_SBIN),,$(sbindir)/)fsck.gfs
 # $(call here,FILE,TO): installs FILE with this installation's paths
 # substituted.
 here = sed -e 's|/usr/sbin/|$(sbindir)/|g; s|/usr/bin/clustershell|$(bindir)/clustershell|g' \
+	-e 's|/usr/share/clusterd/|$(pkgdatadir)/|g' \
 	-e 's|@prefix@|$(prefix)|g; s|@libdir@|$(libdir)|g' \
 	-e 's|@includedir@|$(includedir)|g; s|@VERSION@|$(VERSION)|g' \
 	$(1) >$(DESTDIR)$(2) && chmod 644 $(DESTDIR)$(2)
@@ -49,7 +52,7 @@ product: $(INSTALL_SBIN) $(INSTALL_BIN) $(INSTALL_LIB)
 install: product
 	$(INSTALL) -d $(addprefix $(DESTDIR),$(sbindir) $(bindir) $(libdir)/pkgconfig \
 	    $(includedir) $(unitdir) $(sysusersdir) $(tmpfilesdir) $(udevdir) $(docdir) $(completionsdir) \
-	    $(generatordir) $(firewalldir) $(pkglibdir) $(ocfdir)/clusterd $(sysconfdir)/cluster \
+	    $(generatordir) $(firewalldir) $(pkgdatadir) $(pkglibdir) $(ocfdir)/clusterd $(sysconfdir)/cluster \
 	    $(sysconfdir)/needrestart/conf.d $(addprefix $(mandir)/man,3 5 7 8))
 	$(INSTALL) -m 755 $(INSTALL_SBIN) $(DESTDIR)$(sbindir)
 	$(INSTALL) -m 755 $(INSTALL_BIN) $(DESTDIR)$(bindir)
@@ -60,7 +63,9 @@ install: product
 	$(INSTALL) -m 755 $(filter %/clusterd-libdlm,$(INSTALL_LIB)) $(DESTDIR)$(pkglibdir)
 	ln -sfr $(DESTDIR)$(pkglibdir)/clusterd-libdlm $(DESTDIR)$(sbindir)/clusterd-libdlm
 	$(INSTALL) -m 644 $(INSTALL_HDR) $(DESTDIR)$(includedir)
-	$(INSTALL) -m 644 README.md ARCHITECTURE.md CHANGES.md $(INSTALL_CONF) $(DESTDIR)$(docdir)
+	$(INSTALL) -m 644 README.md ARCHITECTURE.md CHANGES.md $(DESTDIR)$(docdir)
+	$(foreach f,$(INSTALL_CONF),$(call here,$f,$(docdir)/$(notdir $f)) &&) :
+	$(INSTALL) -m 644 conf/cluster.schema.json $(DESTDIR)$(pkgdatadir)
 	$(INSTALL) -m 644 $(wildcard conf/*.xml) $(DESTDIR)$(firewalldir)
 	for p in $(INSTALL_MAN); do \
 	    $(INSTALL) -m 644 $$p $(DESTDIR)$(mandir)/man$${p##*.} || exit 1; done

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=/usr/share/clusterd/cluster.schema.json
 # Three nodes on two networks.  Each node is fenced by its own BMC, or else by a
 # switched power strip.  See clusterd-fencing(7) and cluster.yaml(5).
 schema: 1

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=/usr/share/clusterd/cluster.schema.json
 # Two nodes and a shared disk.  When the links between them fail, the quorum
 # disk lets exactly one node continue.  That node fences the other through its
 # BMC or, if the BMC does not respond, with a fence request.

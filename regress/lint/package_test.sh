@@ -9,6 +9,15 @@ SRC=@SRC@
 O=@O@
 unset MAKEFLAGS
 
+# names_schema PREFIX: each installed example names the installed schema.
+names_schema() {
+	atf_check cmp "$SRC/conf/cluster.schema.json" "root$1/share/clusterd/cluster.schema.json"
+	for f in cluster.yaml.example two-node.yaml three-node.yaml; do
+		atf_check grep -qxF "# yaml-language-server: \$schema=$1/share/clusterd/cluster.schema.json" \
+		    "root$1/share/doc/clusterd/$f"
+	done
+}
+
 atf_test_case installed
 installed_head() { atf_set require.progs "pkg-config gcc g++"; }
 installed_body() {
@@ -25,6 +34,7 @@ installed_body() {
 	done
 	atf_check -o match:"name=\"Volume\" version=\"${version%%+*}" \
 	    root/usr/lib/ocf/resource.d/clusterd/Volume meta-data
+	names_schema /usr
 	atf_check grep -q override_rc root/etc/needrestart/conf.d/clusterd.conf
 	# Only clusterd-libdlm finds our libdlm.
 	atf_check -o inline:'root/usr/lib/clusterd\nroot/usr/lib/clusterd\n' \
@@ -55,6 +65,7 @@ local_body() {
 	atf_check -o inline:'/usr/local/sbin/mount.gfs\n' readlink root/sbin/mount.gfs
 	atf_check -o inline:'/usr/local/sbin/mount.gfs2\n' readlink root/sbin/mount.gfs2
 	atf_check grep -q ':/usr/local/sbin/:' root/usr/lib/ocf/resource.d/clusterd/Volume
+	names_schema /usr/local
 	atf_check test -s root/etc/firewalld/services/clusterd-witness.xml
 	atf_check test root/usr/local/sbin/mount.gfs2 -ef root/usr/local/sbin/mount.gfs
 	atf_check test root/usr/local/sbin/gfs2_grow -ef root/usr/local/sbin/gfs

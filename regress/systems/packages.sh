@@ -135,6 +135,7 @@ installation() {
 	    [ "$(stat -c %a /var/lib/clusterd)" = 700 ]
 	    ls /usr/share/doc/clusterd/README.md*
 	    ls /usr/share/doc/clusterd/CHANGES.md*
+	    test -s /usr/share/clusterd/cluster.schema.json
 	    test -e /usr/share/man/man8/umount.gfs.8.gz
 	    /usr/lib/ocf/resource.d/clusterd/Volume meta-data | grep name=.Volume
 	    test -e /usr/lib/firewalld/services/clusterd-witness.xml'
