@@ -285,6 +285,8 @@ struct conf {
 	uint8_t		 hash[32];
 	/* The same of all that the file says, quorum and secrets included. */
 	uint8_t		 meaning[32];
+	/* The first line that clusterd 0.6.0 cannot read, or 0; in no hash. */
+	uint32_t	 new_spelling;
 };
 
 /* Sets the timers of membership as the profile has them. */
@@ -408,6 +410,7 @@ bool	 conf_valid(const struct conf *);
 struct conf_error {
 	char	 code[8];		/* "E004", "W071" */
 	unsigned line, col, endcol;	/* from 1; 0 = the file as a whole */
+	unsigned used;			/* line of the value's alias, or 0 */
 	char	 text[512];
 	char	 fix[256];		/* "" = none */
 	bool	 hint;			/* short fix: print after marker */
@@ -478,6 +481,7 @@ void	 conf_encode_quorum(const struct conf *, struct wbuf *);
 /* Into a configuration of the same nodes, whose rest stays; false: malformed,
    and what the structure has is good for nothing any more. */
 bool	 conf_decode_quorum(const void *, size_t, struct conf *);
+/* Also takes new_spelling, in which nodes may differ too. */
 void	 conf_take_quorum(struct conf *to, const struct conf *from);
 /* Do they say the same? */
 bool	 conf_quorum_eq(const struct conf *, const struct conf *);

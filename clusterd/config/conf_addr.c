@@ -89,7 +89,8 @@ set_addr(struct walk *w, const struct field *f, const struct ynode *y,
 	if (strncasecmp(s, TIPC_PREFIX, strlen(TIPC_PREFIX)) == 0 &&
 	    f->shape->ok(TIPC_PREFIX "1")) {
 		report_fix(report_add(w->r, "E028", y->at,
-			       "%s is \"%.60s\", not a TIPC address", path, s),
+			       "%s is \"%.60s\", not a TIPC address", path,
+			       ynode_show(y)),
 		    "write \"tipc:N\", with N from 1 to 4294967295 and no "
 		    "leading zero");
 		return;
@@ -97,14 +98,15 @@ set_addr(struct walk *w, const struct field *f, const struct ynode *y,
 	if (!addr_parse(s, &a)) {
 		report_fix(report_add(w->r, "E028", y->at,
 			       "%s is \"%.60s\", not a numeric address", path,
-			       s),
+			       ynode_show(y)),
 		    "write an IPv4 or IPv6 address: no name service is asked "
 		    "when a cluster starts");
 		return;
 	}
 	why = addr_unfit(&a);
 	if (why != NULL) {
-		report_add(w->r, "E007", y->at, "%s is %s, %s", path, s, why);
+		report_add(w->r, "E007", y->at, "%s is %s, %s", path,
+		    ynode_show(y), why);
 		return;
 	}
 	ASSERT(inet_ntop(a.family, a.b, (char *)obj + f->off,

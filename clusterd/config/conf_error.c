@@ -75,6 +75,7 @@ report_add(struct report *r, const char *code, struct yplace at,
     const char *fmt, ...)
 {
 	struct conf_error *e = &r->spare;
+	size_t len;
 
 	if (r->n < CONF_FOUND_MAX)
 		e = &r->e[r->n++];
@@ -87,8 +88,20 @@ report_add(struct report *r, const char *code, struct yplace at,
 	e->line = at.line;
 	e->col = at.col;
 	e->endcol = at.endcol;
+	e->used = at.used;
 	FORMAT(e->text, fmt);
+	len = strlen(e->text);
+	if (at.used != 0)
+		(void)snprintf(e->text + len, sizeof(e->text) - len,
+		    " (written on line %u, used on line %u)", at.line, at.used);
 	return e;
+}
+
+void
+report_spelling(struct report *r, struct yplace at)
+{
+	if (r->new_spelling == 0 || at.line < r->new_spelling)
+		r->new_spelling = at.line;
 }
 
 void

@@ -25,11 +25,10 @@ static const struct field option_keys[] = {
  * stays valid.
  */
 static int
-find_name(struct walk *w, const struct ynode *y, const char *name,
-    struct yplace at, const char *what, const void *list, unsigned n,
-    size_t size)
+find_name(struct walk *w, const struct ynode *y, const struct ynode *word,
+    const char *what, const void *list, unsigned n, size_t size)
 {
-	const char *one = list, *near = NULL;
+	const char *name = word->text, *one = list, *near = NULL;
 	char path[YPATH_LEN];
 	struct conf_error *e;
 	unsigned i, best = spelling_limit(name);
@@ -40,9 +39,9 @@ find_name(struct walk *w, const struct ynode *y, const char *name,
 		if (spelling_closer(name, one, &best))
 			near = one;
 	}
-	e = report_add(w->r, "E060", at,
+	e = report_add(w->r, "E060", word->at,
 	    "%s names \"%.60s\", which is not a %s",
-	    ynode_path(y, path, sizeof(path)), name, what);
+	    ynode_path(y, path, sizeof(path)), ynode_show(word), what);
 	if (near != NULL)
 		report_hint(e, "did you mean \"%s\"?", near);
 	return -1;
@@ -51,15 +50,15 @@ find_name(struct walk *w, const struct ynode *y, const char *name,
 static int
 find_node(struct walk *w, const struct ynode *y, const struct ynode *key)
 {
-	return find_name(w, y, key->text, key->at, "node", w->c->nodes,
-	    w->c->nnodes, sizeof(w->c->nodes[0]));
+	return find_name(w, y, key, "node", w->c->nodes, w->c->nnodes,
+	    sizeof(w->c->nodes[0]));
 }
 
 static int
-find_device(struct walk *w, const struct ynode *y, const char *name)
+find_device(struct walk *w, const struct ynode *y)
 {
-	return find_name(w, y, name, y->at, "device", w->c->devices,
-	    w->c->ndevices, sizeof(w->c->devices[0]));
+	return find_name(w, y, y, "device", w->c->devices, w->c->ndevices,
+	    sizeof(w->c->devices[0]));
 }
 
 /* What the normal form prints for a secret; it stands alone. */
@@ -67,16 +66,18 @@ void
 set_hidden(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
 {
+	static const struct field flag = { MEMBER(conf_option, hidden) };
+	const unsigned before = w->r->nerrors;
 	struct conf_option *o = obj;
-	const char *s;
 
-	s = walk_scalar(w, y, "true");
-	if (s == NULL)
-		return;
-	if (strcmp(s, "true") == 0 && ynode_get(y->parent, "file") == NULL) {
+	/* Every release accepts this word in quotes, too. */
+	if (y->kind == Y_SCALAR && strcmp(y->text, "true") == 0)
 		o->hidden = true;
+	else
+		set_bool(w, &flag, y, o);
+	o->hidden &= ynode_get(y->parent, "file") == NULL;
+	if (o->hidden || w->r->nerrors != before)
 		return;
-	}
 	report_fix(report_add(w->r, "E005", y->at,
 		       "only {hidden: true} alone stands for a withheld value"),
 	    "write {file: PATH}");
@@ -148,22 +149,40 @@ set_targets(struct walk *w, const struct field *f, const struct ynode *y,
 	qsort(d->targets, d->ntargets, f->size, f->order);
 }
 
+static void
+add_device(struct walk *w, const struct ynode *y, struct conf_level *level)
+{
+	const char *name = walk_scalar(w, y, "the name of a device");
+	const int d = name == NULL ? -1 : find_device(w, y);
+	char path[YPATH_LEN];
+
+	if (d == -1)
+		return;
+	for (unsigned j = 0; j < level->ndevices; j++) {
+		if (level->devices[j] != (uint16_t)d)
+			continue;
+		report_add(w->r, "E002", y->at, "%s names \"%s\" a second time",
+		    ynode_path(y, path, sizeof(path)), name);
+		break;
+	}
+	level->devices[level->ndevices++] = (uint16_t)d;
+}
+
 /* One level: the devices that must all succeed. */
 static void
 set_level(struct walk *w, const struct ynode *y, struct conf_node *n)
 {
-	unsigned j, l = n->nlevels, ndevices = 0;
+	struct conf_level *level = &n->levels[n->nlevels];
+	const bool single = walk_single(w, y);
 	const struct ynode *item;
 	char path[YPATH_LEN];
-	const char *name;
-	int d;
 
-	if (!walk_kind(w, y, Y_SEQ,
-		"a list of levels, each a list: "
-		"[[DEVICE, ...], ...]") ||
-	    !walk_count(w, y, CONF_LEVEL_DEVS_MAX))
+	if (!single &&
+	    (!walk_kind(w, y, Y_SEQ,
+		 "a list of levels, each a list: [[DEVICE, ...], ...]") ||
+		!walk_count(w, y, CONF_LEVEL_DEVS_MAX)))
 		return;
-	if (y->nitems == 0) {
+	if (!single && y->nitems == 0) {
 		report_fix(report_add(w->r, "E009", y->at,
 			       "%s is empty: a level needs a device",
 			       ynode_path(y, path, sizeof(path))),
@@ -171,22 +190,31 @@ set_level(struct walk *w, const struct ynode *y, struct conf_node *n)
 		return;
 	}
 	n->nlevels++;
-	STAILQ_FOREACH(item, &y->items, entry) {
-		name = walk_scalar(w, item, "the name of a device");
-		d = name == NULL ? -1 : find_device(w, item, name);
-		if (d == -1)
-			continue;
-		for (j = 0; j < ndevices; j++) {
-			if (n->levels[l].devices[j] != (uint16_t)d)
-				continue;
-			report_add(w->r, "E002", item->at,
-			    "%s names \"%s\" a second time",
-			    ynode_path(item, path, sizeof(path)), name);
-			break;
-		}
-		n->levels[l].devices[ndevices++] = (uint16_t)d;
-	}
-	n->levels[l].ndevices = ndevices;
+	level->ndevices = 0;
+	if (single)
+		add_device(w, y, level);
+	STAILQ_FOREACH(item, &y->items, entry)
+		add_device(w, item, level);
+}
+
+/* Of two power feeds, a wrong guess would switch off only one. */
+static bool
+refuse_flat_levels(struct walk *w, const struct ynode *y)
+{
+	const struct ynode *item;
+	char path[YPATH_LEN];
+	unsigned names = 0;
+
+	STAILQ_FOREACH(item, &y->items, entry)
+		names += item->kind == Y_SCALAR;
+	if (names > 1)
+		report_fix(report_add(w->r, "E005", ynode_place(y),
+			       "%s has several devices, which may be one level "
+			       "or several",
+			       ynode_path(y, path, sizeof(path))),
+		    "write [[A, B]] if both must succeed, or [[A], [B]] to try B "
+		    "after A has failed");
+	return names > 1;
 }
 
 /* Devices have been read before: see the table. */
@@ -203,11 +231,19 @@ set_levels(struct walk *w, const struct field *f, const struct ynode *y,
 		return;
 	STAILQ_FOREACH(item, &y->items, entry) {
 		i = find_node(w, y, item->key);
-		if (i == -1 ||
-		    !walk_kind(w, item, Y_SEQ,
-			"a list of levels: [[DEVICE, ...], ...]"))
+		if (i == -1)
 			continue;
 		n = &w->c->nodes[i];
+		/* A key given twice has its error already. */
+		n->nlevels = 0;
+		if (walk_single(w, item)) {
+			set_level(w, item, n);
+			continue;
+		}
+		if (!walk_kind(w, item, Y_SEQ,
+			"a list of levels: [[DEVICE, ...], ...]") ||
+		    refuse_flat_levels(w, item))
+			continue;
 		if (item->nitems > CONF_LEVELS_MAX) {
 			report_add(w->r, "E070", ynode_place(item),
 			    "%s has %u levels, the most is %d",
@@ -215,8 +251,6 @@ set_levels(struct walk *w, const struct field *f, const struct ynode *y,
 			    CONF_LEVELS_MAX);
 			continue;
 		}
-		/* A key given twice has its error already. */
-		n->nlevels = 0;
 		STAILQ_FOREACH(level, &item->items, entry)
 			set_level(w, level, n);
 	}
@@ -230,7 +264,7 @@ set_fencing(struct walk *w, const struct field *f, const struct ynode *y,
 	struct conf *c = w->c;
 	unsigned i;
 
-	if (y->kind == Y_SCALAR && strcmp(y->text, "manual") == 0)
+	if (walk_word(w, y, "manual"))
 		c->fence_manual = true;
 	else if (walk_kind(w, y, Y_MAP, "the word manual, or a map"))
 		walk_map(w, y, f->sub, obj);

@@ -10,6 +10,9 @@
  * conf_hide.2  Nothing is shown of a file in which no line starts with one of
  *     our top-level keys.
  * conf_hide.3  A key is shown only as far as it looks like a name.
+ * conf_hide.4  An alias can make a secret of any value.  So a line with an
+ *     anchor, or with an alias as a key, counts as one with a secret-looking key,
+ *     and no line under an x- key is shown.  These rules need no valid YAML.
  */
 
 #include <ctype.h>
@@ -38,6 +41,17 @@ is_reference(const char *p, const char *end)
 	    (end - p > 7 && strncmp(p, "hidden:", 7) == 0);
 }
 
+/* conf_hide.4: is the word from p to q an anchor, or an alias as a key? */
+static bool
+is_shared(const char *line, const char *p, const char *q, const char *end)
+{
+	if (p == line)
+		return false;
+	while (q < end && (*q == ' ' || *q == '\t'))
+		q++;
+	return p[-1] == '&' || (p[-1] == '*' && q < end && *q == ':');
+}
+
 /* Path components, as in /etc/cluster/secrets/ipmi, are not keys. */
 static bool
 line_secret(const char *line, const char *end)
@@ -47,6 +61,8 @@ line_secret(const char *line, const char *end)
 	for (p = line; p < end; p = q + (q == p)) {
 		for (q = p; q < end && name_char(*q); q++)
 			;
+		if (q > p && is_shared(line, p, q, end))
+			return true;
 		if (q == p || (p > line && p[-1] == '/') ||
 		    (q < end && *q == '/'))
 			continue;
@@ -71,6 +87,63 @@ line_begins(const char *p, const char *end)
 		q++;
 	return q > p && q < end && *q == ':' &&
 	    (q + 1 == end || strchr(" \t\r", q[1]) != NULL);
+}
+
+/* A word with x- counts if it is the first of the line, or a colon follows it. */
+static bool
+has_extension(const char *line, const char *end)
+{
+	const char *p, *q;
+	bool first = true;
+
+	for (p = line; p < end && (!first || *p != '#'); p = q + (q == p)) {
+		for (q = p; q < end && name_char(*q); q++)
+			;
+		if (q - p >= 2 && strncmp(p, "x-", 2) == 0 &&
+		    (first || memchr(q, ':', (size_t)(end - q)) != NULL))
+			return true;
+		first &= q == p;
+	}
+	return false;
+}
+
+static bool
+has_section(const char *p, const char *end)
+{
+	size_t n;
+
+	p += p < end && (*p == '"' || *p == '\'');
+	for (const struct field *f = conf_fields; f->name != NULL; f++) {
+		n = strlen(f->name);
+		if (n > 0 && (size_t)(end - p) > n &&
+		    strncmp(p, f->name, n) == 0 && !name_char(p[n]))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * conf_hide.4.  The indentation may be what is wrong, so an x- key ends only at
+ * one of our top-level keys that is not indented further.
+ */
+static bool
+is_under_extension(const char *text, const char *line, const char *end)
+{
+	size_t indent, least = SIZE_MAX;
+
+	for (;;) {
+		for (indent = 0; line + indent < end && line[indent] == ' ';)
+			indent++;
+		if (indent < least && has_extension(line, end))
+			return true;
+		if (indent < least && has_section(line + indent, end))
+			least = indent;
+		if (least == 0 || line == text)
+			return false;
+		end = line - 1;
+		for (line = end; line > text && line[-1] != '\n'; line--)
+			;
+	}
 }
 
 /* conf_hide.2 */
@@ -140,7 +213,8 @@ conf_line_hidden(const char *text, size_t len, unsigned want)
 	if (line == NULL)
 		return false;
 	end = line + linelen;
-	if (!is_cluster_yaml(text, text + len) || line_secret(line, end))
+	if (!is_cluster_yaml(text, text + len) || line_secret(line, end) ||
+	    is_under_extension(text + conf_bom_len(text, len), line, end))
 		return true;
 	/* conf_hide.1: the value may have started on an earlier line. */
 	while (line > text && !line_begins(line, end)) {
@@ -161,7 +235,8 @@ conf_key_shown(const char *key, bool strange)
 
 	while (name_char(key[n]) || key[n] == '.')
 		n++;
-	if (strange && !conf_sounds_secret(key, len))
+	if (strcmp(key, "<<") == 0 ||
+	    (strange && !conf_sounds_secret(key, len)))
 		n = len;
 	else if (n < len && !conf_sounds_secret(key, n))
 		n = 0;

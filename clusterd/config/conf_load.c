@@ -23,6 +23,26 @@
 #include "conf_path.h"
 #include "conf_yaml.h"
 
+/* A finding may name a valid value that an alias has also made a password. */
+static void
+withhold_secret(const struct conf *c, const struct ynode *y, char *text)
+{
+	const struct conf_option *o;
+
+	if (y->kind != Y_SCALAR || y->text[0] == '\0' || !ynode_is_shared(y))
+		return;
+	for (unsigned i = 0; i < c->ndevices; i++)
+		for (unsigned k = 0; k < c->devices[i].noptions; k++) {
+			o = &c->devices[i].options[k];
+			if (!conf_option_secret(o->name) ||
+			    strcmp(o->value, y->text) != 0)
+				continue;
+			for (char *p = text; (p = strstr(p, y->text)) != NULL;
+			     p += strlen(y->text))
+				memset(p, '.', strlen(y->text));
+		}
+}
+
 /* A finding of conf_check() knows a path; here it gets a place. */
 static void
 place_finding(void *arg, const struct conf_finding *f)
@@ -42,12 +62,15 @@ place_finding(void *arg, const struct conf_finding *f)
 	}
 	if (other_exact)
 		e = report_add(w->r, f->code, ynode_place(y), "%s (line %u)",
-		    f->text, ynode_place(other).line);
+		    f->text,
+		    MAX(ynode_place(other).line, ynode_place(other).used));
 	else
 		e = report_add(w->r, f->code, ynode_place(y), "%s", f->text);
 	e->secret = strcmp(f->code, "W084") == 0;
 	if (f->fix[0] != '\0')
 		report_fix(e, "%s", f->fix);
+	if (!e->secret)
+		withhold_secret(w->c, y, e->text);
 }
 
 /*
@@ -57,7 +80,7 @@ place_finding(void *arg, const struct conf_finding *f)
 static void
 walk_tree(struct ytree *t, struct conf *c, struct report *r)
 {
-	static const struct yplace top = { 1, 1, 2 };
+	static const struct yplace top = { 1, 1, 2, 0 };
 	struct walk w = { c, r, t->root };
 	struct conf_error *e;
 
@@ -112,6 +135,7 @@ conf_parse(const char *text, size_t len, struct conf_errors *errs)
 		walk_tree(&t, c, r);
 	ytree_free(&t);
 	bad = r->nerrors > 0;
+	c->new_spelling = r->new_spelling;
 	report_finish(r, errs);
 	free(r);
 	if (bad) {
@@ -346,13 +370,12 @@ flush(int fd, struct wbuf *w)
 
 /* Puts more findings among those that are there, each at its place. */
 static void
-add_more(const struct conf *c, const char *text, size_t len,
-    struct conf_errors *errs,
+add_more(struct conf *c, const char *text, size_t len, struct conf_errors *errs,
     void (*more)(const struct conf *,
 	void (*)(void *, const struct conf_finding *), void *))
 {
 	struct report *r = calloc(1, sizeof(*r));
-	struct walk w = { .r = r };
+	struct walk w = { .c = c, .r = r };
 	struct ytree t;
 	unsigned i, dropped = errs->dropped;
 

@@ -149,6 +149,7 @@ conf_take_quorum(struct conf *to, const struct conf *from)
 
 	to->quorum = from->quorum;
 	to->qdevice = from->qdevice;
+	to->new_spelling = from->new_spelling;
 	for (i = 0; i < to->nnodes && i < from->nnodes; i++)
 		to->nodes[i].votes = from->nodes[i].votes;
 }
@@ -197,6 +198,8 @@ conf_encode(const struct conf *c, bool secrets, struct wbuf *w)
 	field_encode(conf_fields, c, secrets, w);
 	wbuf_bytes(w, c->hash, sizeof(c->hash));
 	wbuf_bytes(w, c->meaning, sizeof(c->meaning));
+	if (c->new_spelling != 0)
+		wbuf_u32(w, c->new_spelling);
 }
 
 /* One way out: the structure is either complete and valid, or not there. */
@@ -215,6 +218,8 @@ conf_decode(const void *data, size_t len)
 	decode(conf_fields, c, &r);
 	rbuf_bytes(&r, c->hash, sizeof(c->hash));
 	rbuf_bytes(&r, c->meaning, sizeof(c->meaning));
+	if (rbuf_left(&r) > 0 && (c->new_spelling = rbuf_u32(&r)) == 0)
+		r.err = true;
 	if (!rbuf_done(&r) || !sound(c)) {
 		conf_free(c);
 		return NULL;

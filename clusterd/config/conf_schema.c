@@ -108,8 +108,8 @@ follows_comma(const struct ynode *y, const struct field *keys)
 		if (other->index < y->index &&
 		    (f = find_key(keys, other->key->text)) != NULL)
 			last = other->kind == Y_SCALAR ? f : NULL;
-	return last != NULL && last->form == FORM_ONE_OR_MORE &&
-	    y->parent->flow && y->kind == Y_SCALAR && y->text[0] == '\0';
+	return last != NULL && last->kind == F_LIST && y->parent->flow &&
+	    y->kind == Y_SCALAR && y->text[0] == '\0';
 }
 
 /*
@@ -125,12 +125,8 @@ unknown_key(struct walk *w, const struct ynode *y, const struct field *keys)
 	struct conf_error *e;
 	size_t i;
 
-	if (strcmp(name, "<<") == 0 && y->key->plain) {
-		report_fix(report_add(w->r, "E003", y->key->at,
-			       "merge keys (<<) are not allowed"),
-		    "write the values out");
+	if (walk_bad_merge(w, y))
 		return;
-	}
 	ynode_path(y, path, sizeof(path));
 	e = report_add(w->r, "E004", y->key->at, "unknown key \"%s\"", path);
 	if (follows_comma(y, keys)) {
@@ -245,7 +241,7 @@ node_item(struct walk *w, const struct ynode *y, uint16_t *ids, unsigned *count)
 	n = conf_node_byname(c, s);
 	if (n == NULL) {
 		report_add(w->r, "E054", y->at, "%s is \"%.60s\", not a node",
-		    path, s);
+		    path, ynode_show(y));
 		return;
 	}
 	for (i = 0; i < *count; i++) {
@@ -274,6 +270,11 @@ set_nodes(struct walk *w, const struct field *f, const struct ynode *y,
 	const struct ynode *item;
 	char path[YPATH_LEN];
 
+	*count = 0;
+	if (walk_single(w, y)) {
+		node_item(w, y, field_first(f, obj), count);
+		return;
+	}
 	if (!walk_kind(w, y, Y_SEQ, "a list: [NODE, ...]") ||
 	    !walk_count(w, y, CONF_NODES_MAX))
 		return;
@@ -282,7 +283,6 @@ set_nodes(struct walk *w, const struct field *f, const struct ynode *y,
 			       "%s is an empty list",
 			       ynode_path(y, path, sizeof(path))),
 		    "name a node, or remove the key to allow all nodes");
-	*count = 0;
 	STAILQ_FOREACH(item, &y->items, entry)
 		node_item(w, item, field_first(f, obj), count);
 	if (f->form == FORM_FS_NODES)
@@ -311,6 +311,25 @@ set_unit(struct walk *w, const struct field *f, const struct ynode *y,
 		(void)strlcat(name, ".service", f->size);
 }
 
+/* Is it the name of a node?  A word in small letters has always been the word. */
+static bool
+is_tie_node(struct walk *w, const struct field *f, const struct ynode *y)
+{
+	if (y->kind != Y_SCALAR || conf_node_byname(w->c, y->text) == NULL)
+		return false;
+	for (unsigned i = 0; i < f->nwords; i++) {
+		if (strcmp(y->text, f->words[i]) == 0)
+			return false;
+		if (walk_word(w, y, f->words[i]))
+			report_fix(report_add(w->r, "E008", y->at,
+				       "quorum.tie_breaker is both a word and "
+				       "the name of a node"),
+			    "write %s, or [%s] for the node", f->words[i],
+			    y->text);
+	}
+	return walk_single(w, y);
+}
+
 /* A word, or a list of nodes in the order of preference. */
 static void
 set_tie(struct walk *w, const struct field *f, const struct ynode *y, void *obj)
@@ -318,6 +337,11 @@ set_tie(struct walk *w, const struct field *f, const struct ynode *y, void *obj)
 	const struct ynode *item;
 	struct conf *c = w->c;
 
+	if (is_tie_node(w, f, y)) {
+		c->quorum.tie = TIE_LIST;
+		node_item(w, y, c->quorum.tie_nodes, &c->quorum.ntie);
+		return;
+	}
 	if (y->kind != Y_SEQ) {
 		set_word(w, f, y, obj);
 		return;
@@ -375,6 +399,15 @@ set_list(struct walk *w, const struct field *f, const struct ynode *y,
 	const struct ynode *item;
 	void *p;
 
+	/* A template's loop without items leaves services or filesystems empty. */
+	if (y->parent == w->root && f->min == 0 && ynode_is_null(y)) {
+		report_spelling(w->r, ynode_place(y));
+		return;
+	}
+	if (f->kind == F_LIST && f->sub[1].name == NULL && walk_single(w, y)) {
+		walk_value(w, f->sub, y, field_add(f, obj));
+		return;
+	}
 	if (!walk_list(w, f, y, obj))
 		return;
 	STAILQ_FOREACH(item, &y->items, entry) {
@@ -391,7 +424,7 @@ set_list(struct walk *w, const struct field *f, const struct ynode *y,
 		qsort(field_first(f, obj), y->nitems, f->size, f->order);
 }
 
-/* A single value stands for a list with that item. */
+/* For these keys, older releases accept a single value too. */
 static void
 set_one_or_more(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)

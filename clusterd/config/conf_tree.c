@@ -7,6 +7,7 @@
  */
 
 #include <stdio.h>
+#include <strings.h>
 
 #include "conf_yaml.h"
 
@@ -25,12 +26,14 @@ ynode_get(const struct ynode *map, const char *key)
 	return NULL;
 }
 
-/* A list entry by its number. */
+/* A list entry by its number; a single value is its own first entry. */
 static struct ynode *
-item(const struct ynode *seq, unsigned index)
+item(struct ynode *seq, unsigned index)
 {
 	struct ynode *y;
 
+	if (seq->kind == Y_SCALAR && index == 0)
+		return seq;
 	if (seq->kind != Y_SEQ)
 		return NULL;
 	STAILQ_FOREACH(y, &seq->items, entry) {
@@ -77,8 +80,9 @@ ynode_find(struct ynode *root, const char *path, bool *exact)
 
 /* Keys are text from the file, of any length, and may hold a secret. */
 static const char *
-key_text(const char *key, char *buf, size_t size)
+key_text(const struct ynode *y, char *buf, size_t size)
 {
+	const char *key = y->alias.line != 0 ? ynode_show(y) : y->text;
 	int n = conf_key_shown(key, false);
 
 	(void)snprintf(buf, size, "%.*s%s", MIN(n, 40), key,
@@ -102,7 +106,7 @@ ynode_path(const struct ynode *y, char *buf, size_t size)
 		if (up[n]->key != NULL)
 			len = snprintf(buf + off, size - off, "%s%s",
 			    off == 0 ? "" : ".",
-			    key_text(up[n]->key->text, key, sizeof(key)));
+			    key_text(up[n]->key, key, sizeof(key)));
 		else
 			len = snprintf(buf + off, size - off, "[%u]",
 			    up[n]->index);
@@ -113,11 +117,35 @@ ynode_path(const struct ynode *y, char *buf, size_t size)
 	return buf;
 }
 
-/* A map or list is best shown by its key; an empty value has no text. */
+/*
+ * A map or list is best shown by its key, unless an alias has brought it from
+ * elsewhere; an empty value has no text.
+ */
 struct yplace
 ynode_place(const struct ynode *y)
 {
-	if (y->key != NULL && (y->kind != Y_SCALAR || y->text[0] == '\0'))
+	if (y->key != NULL && y->alias.line == 0 &&
+	    (y->kind != Y_SCALAR || y->text[0] == '\0'))
 		return y->key->at;
 	return y->at;
+}
+
+bool
+ynode_is_shared(const struct ynode *y)
+{
+	return y->anchor != NULL || y->at.used != 0;
+}
+
+const char *
+ynode_show(const struct ynode *y)
+{
+	return ynode_is_shared(y) ? "..." : y->text;
+}
+
+bool
+ynode_is_null(const struct ynode *y)
+{
+	return y->kind == Y_SCALAR && y->plain &&
+	    (y->text[0] == '\0' || strcmp(y->text, "~") == 0 ||
+		strcasecmp(y->text, "null") == 0);
 }

@@ -103,8 +103,7 @@ conf_typed(const char *text, size_t len, unsigned line, struct conf_typed *t)
 			continue;
 		found = find_mistake(p, p + n, at == line, t);
 		if (found != NULL) {
-			t->at.line = at;
-			t->at.col = 1;
+			t->at = (struct yplace){ .line = at, .col = 1 };
 			for (; p < found; p++)
 				t->at.col += ((uint8_t)*p & 0xc0) != 0x80;
 			t->at.endcol = t->at.col + 1;

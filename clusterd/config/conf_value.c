@@ -3,11 +3,14 @@
 
 /*
  * Single values of the file: numbers, switches, durations, words, texts.
- * Only spellings that every version of YAML reads alike are taken: no octal,
- * no yes and no, no bare number where a unit decides.
+ * The key's type decides what a text means, so quotes and case do not matter.
+ * A spelling with two meanings is refused: a leading zero, or a bare number where
+ * a unit decides.  Each spelling that 0.6.0 refuses calls report_spelling().
  */
 
+#include <ctype.h>
 #include <stdio.h>
+#include <strings.h>
 
 #include "base/duration.h"
 #include "base/spelling.h"
@@ -32,7 +35,7 @@ walk_kind(struct walk *w, const struct ynode *y, enum ykind kind,
 
 	if (y->kind == kind)
 		return true;
-	if (y->kind == Y_SCALAR && y->plain && y->text[0] == '\0')
+	if (ynode_is_null(y))
 		is = "empty";
 	report_fix(report_add(w->r, "E005", ynode_place(y), "%s is %s",
 		       ynode_path(y, path, sizeof(path)), is),
@@ -54,6 +57,41 @@ walk_scalar(struct walk *w, const struct ynode *y, const char *needs)
 		       ynode_path(y, path, sizeof(path))),
 	    "it needs %s", needs);
 	return NULL;
+}
+
+bool
+walk_word(struct walk *w, const struct ynode *y, const char *word)
+{
+	if (y->kind != Y_SCALAR || strcasecmp(y->text, word) != 0)
+		return false;
+	if (strcmp(y->text, word) != 0)
+		report_spelling(w->r, y->at);
+	return true;
+}
+
+bool
+walk_bad_merge(struct walk *w, const struct ynode *y)
+{
+	if (strcmp(y->key->text, "<<") != 0 || !y->key->plain)
+		return false;
+	/* A second << has its error already. */
+	if (y->kind == Y_MAP)
+		return true;
+	report_fix(report_add(w->r, "E003", y->at,
+		       "a merge key (<<) needs a map, or a list of maps"),
+	    "write <<: *NAME, where &NAME stands before a map");
+	return true;
+}
+
+bool
+walk_single(struct walk *w, const struct ynode *y)
+{
+	/* With a comma or a blank, it is a list that lacks its brackets. */
+	if (y->kind != Y_SCALAR || y->text[0] == '\0' ||
+	    strpbrk(y->text, ", ") != NULL)
+		return false;
+	report_spelling(w->r, y->at);
+	return true;
 }
 
 /*
@@ -101,8 +139,8 @@ mistaken(struct walk *w, const struct ynode *y)
 		report_fix(
 		    report_add(w->r, "W099", y->at,
 			"other YAML parsers do not read \"%s\" as a string",
-			y->text),
-		    "write \"%s\", with the quotes", y->text);
+			ynode_show(y)),
+		    "write \"%s\", with the quotes", ynode_show(y));
 }
 
 /* So is the plug 010, which they take for 8.  Of a secret nothing is said. */
@@ -121,16 +159,19 @@ void
 walk_name(struct walk *w, const struct ynode *y, const struct field *f,
     void *obj)
 {
+	const char *shown = ynode_show(y->key);
 	struct conf_error *e;
 
+	if (walk_bad_merge(w, y))
+		return;
 	if (f->shape->ok(y->key->text) &&
 	    strlcpy((char *)obj + f->off, y->key->text, f->size) < f->size) {
 		mistaken(w, y->key);
 		return;
 	}
 	e = report_add(w->r, f->shape->code, y->key->at,
-	    "\"%.*s\" cannot be %s", conf_key_shown(y->key->text, true),
-	    y->key->text, f->shape->what);
+	    "\"%.*s\" cannot be %s", conf_key_shown(shown, true), shown,
+	    f->shape->what);
 	if (f->shape == &conf_node_shape && conf_full_name_ok(y->key->text))
 		report_fix(e,
 		    "use a short name without dots, and write this one as the node's full_name, for pacemaker and fence agents");
@@ -154,7 +195,21 @@ digits(const char *s, size_t n, uint64_t *v)
 	return true;
 }
 
-/* Also refuses 010, which is eight to one YAML version and ten to the next. */
+/* 010 is eight to one YAML version and ten to the next. */
+static bool
+refuse_zero(struct walk *w, const struct ynode *y)
+{
+	char path[YPATH_LEN];
+
+	if (y->text[0] != '0' || !isdigit((uint8_t)y->text[1]))
+		return false;
+	report_hint(report_add(w->r, "E005", y->at,
+			"%s has a leading zero, so it may be octal or decimal",
+			ynode_path(y, path, sizeof(path))),
+	    "write a decimal number without that zero");
+	return true;
+}
+
 void
 set_uint(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
@@ -166,20 +221,22 @@ set_uint(struct walk *w, const struct field *f, const struct ynode *y,
 	bool minus;
 
 	s = walk_scalar(w, y, "a number");
-	if (s == NULL)
+	if (s == NULL || refuse_zero(w, y))
 		return;
+	if (!y->plain)
+		report_spelling(w->r, y->at);
 	ynode_path(y, path, sizeof(path));
 	minus = s[0] == '-';
-	if (!y->plain || !digits(s + minus, strlen(s + minus), &v)) {
+	if (!digits(s + minus, strlen(s + minus), &v)) {
 		e = report_add(w->r, "E005", y->at,
-		    "%s is \"%.60s\", not a plain number", path, s);
-		report_hint(e, "write %llu to %llu, without quotes",
-		    (unsigned long long)f->min, (unsigned long long)f->max);
+		    "%s is \"%.60s\", not a plain number", path, ynode_show(y));
+		report_hint(e, "write %llu to %llu", (unsigned long long)f->min,
+		    (unsigned long long)f->max);
 		return;
 	}
 	if (minus || v < f->min || v > f->max) {
 		e = report_add(w->r, "E007", y->at, "%s is %s, out of range",
-		    path, s);
+		    path, ynode_show(y));
 		report_hint(e, "write %llu to %llu", (unsigned long long)f->min,
 		    (unsigned long long)f->max);
 		return;
@@ -187,32 +244,29 @@ set_uint(struct walk *w, const struct field *f, const struct ynode *y,
 	field_set(f, obj, v);
 }
 
-/* yes, on and the like are words to YAML 1.2 and switches to YAML 1.1. */
+/* The words of YAML 1.1. */
 void
 set_bool(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
 {
-	static const char *const yes[] = { "yes", "on", "y", "1", "True",
-		"TRUE", "Yes", "On" };
+	static const char *const words[] = { "false", "true", "no", "yes",
+		"off", "on", "n", "y" };
 	char path[YPATH_LEN];
-	const char *s;
-	bool v, like_yes = false;
-	size_t i;
 
-	s = walk_scalar(w, y, "true or false");
-	if (s == NULL)
+	if (walk_scalar(w, y, "true or false") == NULL)
 		return;
-	v = strcmp(s, "true") == 0;
-	if (y->plain && (v || strcmp(s, "false") == 0)) {
-		field_set(f, obj, v);
+	for (size_t i = 0; i < NITEMS(words); i++) {
+		if (!walk_word(w, y, words[i]))
+			continue;
+		if (i > 1 || !y->plain)
+			report_spelling(w->r, y->at);
+		field_set(f, obj, i % 2);
 		return;
 	}
-	for (i = 0; i < NITEMS(yes); i++)
-		like_yes = like_yes || strcmp(s, yes[i]) == 0;
 	report_hint(report_add(w->r, "E005", y->at,
 			"%s is \"%.60s\", not true or false",
-			ynode_path(y, path, sizeof(path)), s),
-	    "write %s", v || like_yes ? "true" : "false");
+			ynode_path(y, path, sizeof(path)), ynode_show(y)),
+	    "write true or false");
 }
 
 /* For messages: the largest unit that is exact, 0s for nothing. */
@@ -234,22 +288,40 @@ format_duration(char *buf, size_t size, uint64_t us)
 static void
 no_duration(struct walk *w, const struct ynode *y, size_t ndigits)
 {
+	const char *shown = ynode_show(y);
 	char path[YPATH_LEN];
 	struct conf_error *e;
 
 	ynode_path(y, path, sizeof(path));
 	if (ndigits > 0 && ndigits <= 12 && y->text[ndigits] == '\0') {
 		e = report_add(w->r, "E006", y->at, "%s needs a unit", path);
-		report_hint(e, "write %sms (or %ss)", y->text, y->text);
+		report_hint(e, "write %sms (or %ss)", shown, shown);
 	} else if (ndigits > 0 && y->text[ndigits] != '.') {
 		e = report_add(w->r, "E006", y->at,
-		    "%s is \"%.60s\", which has no known unit", path, y->text);
+		    "%s is \"%.60s\", which has no known unit", path, shown);
 		report_hint(e, "the units are us, ms, s, m, h");
 	} else {
 		e = report_add(w->r, "E005", y->at,
-		    "%s is \"%.60s\", not a duration", path, y->text);
+		    "%s is \"%.60s\", not a duration", path, shown);
 		report_hint(e, "write a whole number and a unit, as in 300ms");
 	}
+}
+
+/* Returns 0 if the text is no unit.  To systemd, M is a month. */
+static uint64_t
+read_unit(struct walk *w, const struct ynode *y, const char *text)
+{
+	const char *unit = text + strspn(text, " ");
+
+	for (size_t i = 0; i < NITEMS(duration_units); i++) {
+		if (strcasecmp(unit, duration_units[i].name) != 0 ||
+		    strcmp(unit, "M") == 0)
+			continue;
+		if (strcmp(text, duration_units[i].name) != 0)
+			report_spelling(w->r, y->at);
+		return duration_units[i].us;
+	}
+	return 0;
 }
 
 /* The file needs a unit, since many of its durations are milliseconds. */
@@ -259,23 +331,26 @@ set_duration(struct walk *w, const struct field *f, const struct ynode *y,
 {
 	char path[YPATH_LEN], lo[32], hi[32];
 	const char *s;
-	uint64_t v = 0;
+	uint64_t v = 0, unit;
 	size_t n;
 
 	s = walk_scalar(w, y, "a duration such as 300ms");
-	if (s == NULL)
+	if (s == NULL || refuse_zero(w, y))
 		return;
 	n = strspn(s, "0123456789");
-	if (s[n] == '\0' || !digits(s, n, &v) || !duration_parse(s, &v)) {
+	unit = read_unit(w, y, s + n);
+	if (unit == 0 || !digits(s, n, &v)) {
 		no_duration(w, y, n);
 		return;
 	}
+	v = v > UINT64_MAX / unit ? UINT64_MAX : v * unit;
 	if (v > f->max || v < f->min) {
 		format_duration(lo, sizeof(lo), f->min);
 		format_duration(hi, sizeof(hi), f->max);
 		report_hint(report_add(w->r, "E007", y->at,
 				"%s is %s, out of range",
-				ynode_path(y, path, sizeof(path)), s),
+				ynode_path(y, path, sizeof(path)),
+				ynode_show(y)),
 		    "write %s to %s", lo, hi);
 		return;
 	}
@@ -297,7 +372,7 @@ set_word(struct walk *w, const struct field *f, const struct ynode *y,
 		return;
 	best = spelling_limit(s);
 	for (i = 0; i < f->nwords; i++) {
-		if (strcmp(s, f->words[i]) == 0) {
+		if (walk_word(w, y, f->words[i])) {
 			field_set(f, obj, i);
 			return;
 		}
@@ -307,7 +382,7 @@ set_word(struct walk *w, const struct field *f, const struct ynode *y,
 		strlcat(all, f->words[i], sizeof(all));
 	}
 	e = report_add(w->r, "E008", y->at, "%s is \"%.60s\", not one of: %s",
-	    ynode_path(y, path, sizeof(path)), s, all);
+	    ynode_path(y, path, sizeof(path)), ynode_show(y), all);
 	if (near != NULL)
 		report_hint(e, "did you mean \"%s\"?", near);
 }
@@ -327,8 +402,8 @@ set_text(struct walk *w, const struct field *f, const struct ynode *y,
 	ynode_path(y, path, sizeof(path));
 	if (!f->shape->ok(s)) {
 		e = report_add(w->r, f->shape->code, y->at, "%s is %s%.60s%s",
-		    path, f->secret ? "" : "\"", f->secret ? "unfit" : s,
-		    f->secret ? "" : "\"");
+		    path, f->secret ? "" : "\"",
+		    f->secret ? "unfit" : ynode_show(y), f->secret ? "" : "\"");
 		report_fix(e, "it needs %s", f->shape->rule);
 		e->secret = f->secret;
 		return;
@@ -370,13 +445,13 @@ set_mtu(struct walk *w, const struct field *f, const struct ynode *y, void *obj)
 
 	if (s == NULL)
 		return;
-	if (strcmp(s, "auto") == 0)
+	if (walk_word(w, y, "auto"))
 		field_set(f, obj, 0);
 	else
 		set_uint(w, f, y, obj);
 }
 
-/* Names as the RFCs have them, in small letters, or a number. */
+/* Names as the RFCs have them, or a number. */
 void
 set_dscp(struct walk *w, const struct field *f, const struct ynode *y,
     void *obj)
@@ -388,7 +463,7 @@ set_dscp(struct walk *w, const struct field *f, const struct ynode *y,
 	if (s == NULL)
 		return;
 	for (i = 0; i < f->nwords; i++) {
-		if (f->words[i] != NULL && strcmp(s, f->words[i]) == 0) {
+		if (f->words[i] != NULL && walk_word(w, y, f->words[i])) {
 			field_set(f, obj, i);
 			return;
 		}
@@ -399,6 +474,6 @@ set_dscp(struct walk *w, const struct field *f, const struct ynode *y,
 	}
 	report_hint(report_add(w->r, "E008", y->at,
 			"%s is \"%.60s\", not a DSCP",
-			ynode_path(y, path, sizeof(path)), s),
+			ynode_path(y, path, sizeof(path)), ynode_show(y)),
 	    "write cs0 to cs7, af11 to af43, va, ef, or 0 to 63");
 }

@@ -6,9 +6,13 @@
  * one by one, so that depth, size, and what we do not take from YAML are
  * refused while they appear and never pile up in memory.
  *
- * Y1.  No recursion: a node knows its parent, the tree knows all nodes.
- * Y2.  At most CONF_YNODES_MAX nodes, CONF_DEPTH_MAX deep, one document.
- * Y3.  No anchors, aliases, tags; no scalar holds a NUL.
+ * Y1.  A node knows its parent, the tree knows all nodes.
+ * Y2.  At most CONF_YNODES_MAX nodes, CONF_DEPTH_MAX deep, one document, and
+ *      CONF_BYTES_MAX bytes in the text and in the copies together.
+ * Y3.  No tags; no scalar holds a NUL.
+ * Y4.  An alias becomes a copy of a complete node.  The functions that build
+ *      the tree make the copy, so Y2 holds for it, and bounds the recursion.
+ * Y5.  No message names an anchor: it may be a password that lacks its quotes.
  */
 
 #include <stdio.h>
@@ -25,6 +29,8 @@ struct load {
 	struct report *r;
 	struct ynode *top; /* the open map or list; NULL: at the root */
 	struct ynode *key; /* the key whose value comes next */
+	SLIST_HEAD(, ynode) anchors; /* the newest is first */
+	size_t bytes;
 	unsigned depth;
 	unsigned documents;
 	bool stop;
@@ -79,6 +85,9 @@ static const struct {
 	{ "found unexpected document indicator",
 	    "a line starts with --- or ... inside a text",
 	    "close the text with the quote it started with", true },
+	{ "did not find expected alphabetic or numeric character",
+	    "only letters, digits, _ and - can follow & or *",
+	    "rename the anchor, or put the text in double quotes", false },
 	{ "control characters are not allowed", "a control character",
 	    "remove it", false },
 };
@@ -90,7 +99,7 @@ static const struct {
 static struct yplace
 place(const yaml_mark_t *from, const yaml_mark_t *to)
 {
-	struct yplace at;
+	struct yplace at = { .used = 0 };
 
 	at.line = (unsigned)from->line + 1;
 	at.col = (unsigned)from->column + 1;
@@ -104,7 +113,7 @@ place(const yaml_mark_t *from, const yaml_mark_t *to)
 static struct yplace
 place_of(const char *text, size_t len, size_t off)
 {
-	struct yplace at = { 1, 1, 2 };
+	struct yplace at = { 1, 1, 2, 0 };
 	size_t i;
 
 	for (i = 0; i < off && i < len; i++) {
@@ -178,7 +187,7 @@ broken(struct load *l, const yaml_parser_t *p, const char *text, size_t len)
 static bool
 scan_tabs(const char *text, size_t len, struct report *r)
 {
-	struct yplace at = { 1, 1, 2 };
+	struct yplace at = { 1, 1, 2, 0 };
 	struct conf_error *e;
 	size_t i;
 	bool indent = true;
@@ -272,11 +281,13 @@ attach(struct load *l, struct ynode *y)
 	y->key = l->key;
 	l->key = NULL;
 	y->index = top->nitems++;
+	y->before = top->last;
+	top->last = y;
 	STAILQ_INSERT_TAIL(&top->items, y, entry);
 }
 
 /* Y2, depth.  A map or list as a key is legal YAML, but no key of ours. */
-static void
+static struct ynode *
 open_node(struct load *l, enum ykind kind, bool flow, struct yplace at)
 {
 	struct ynode *y;
@@ -285,21 +296,210 @@ open_node(struct load *l, enum ykind kind, bool flow, struct yplace at)
 		report_add(l->r, "E005", at, "a key must be a word, not a %s",
 		    kind == Y_MAP ? "map" : "list");
 		l->stop = true;
-		return;
+		return NULL;
 	}
 	if (l->depth == CONF_DEPTH_MAX) {
 		report_add(l->r, "E010", at, "more than %d levels deep",
 		    CONF_DEPTH_MAX);
 		l->stop = true;
-		return;
+		return NULL;
 	}
 	y = add_node(l, kind, at);
 	if (y == NULL)
-		return;
+		return NULL;
 	y->flow = flow;
 	attach(l, y);
 	l->top = y;
 	l->depth++;
+	return y;
+}
+
+static char *
+copy_text(struct load *l, const char *text, struct yplace at)
+{
+	char *copy = strdup(text);
+
+	if (copy == NULL) {
+		report_add(l->r, "E010", at, "out of memory");
+		l->stop = true;
+	}
+	return copy;
+}
+
+/* Whether a text is plain matters: "<<" and "~" in quotes are only text. */
+static struct ynode *
+add_text(struct load *l, const char *text, bool plain, struct yplace at)
+{
+	struct ynode *y = add_node(l, Y_SCALAR, at);
+
+	if (y == NULL || (y->text = copy_text(l, text, at)) == NULL)
+		return NULL;
+	y->plain = plain;
+	attach(l, y);
+	return y;
+}
+
+/* Y4.  Returns NULL at a limit. */
+static struct ynode *
+copy_node(struct load *l, const struct ynode *from, unsigned used)
+{
+	struct yplace at = from->at;
+	const struct ynode *item;
+	struct ynode *y;
+
+	at.used = MAX(at.used, used);
+	l->bytes += from->kind == Y_SCALAR ? strlen(from->text) : 0;
+	if (l->bytes > CONF_BYTES_MAX) {
+		report_add(l->r, "E010", at,
+		    "the file is larger than 1 MiB with its aliases expanded");
+		l->stop = true;
+		return NULL;
+	}
+	y = from->kind == Y_SCALAR ? add_text(l, from->text, from->plain, at) :
+				     open_node(l, from->kind, from->flow, at);
+	if (y == NULL)
+		return NULL;
+	y->alias = from->alias;
+	STAILQ_FOREACH(item, &from->items, entry)
+		if ((item->key != NULL &&
+			copy_node(l, item->key, used) == NULL) ||
+		    copy_node(l, item, used) == NULL)
+			return NULL;
+	if (y->kind != Y_SCALAR) {
+		l->top = y->parent;
+		l->depth--;
+	}
+	return y;
+}
+
+/* Y4, Y5.  Without its value nothing behind an alias makes sense. */
+static void
+add_alias(struct load *l, const yaml_event_t *ev, struct yplace at)
+{
+	struct ynode *from, *y = l->top;
+
+	SLIST_FOREACH(from, &l->anchors, anchors)
+		if (strcmp(from->anchor, (char *)ev->data.alias.anchor) == 0)
+			break;
+	while (y != NULL && y != from)
+		y = y->parent;
+	if (from == NULL) {
+		report_fix(report_add(l->r, "E003", at,
+			       "this alias (*name) has no anchor above it"),
+		    "write &name before the value, higher in the file; a text "
+		    "that begins with * needs quotes");
+	} else if (y != NULL) {
+		report_fix(report_add(l->r, "E003", at,
+			       "this alias is a cycle: it is inside the value "
+			       "that it names, which begins on line %u",
+			       from->at.line),
+		    "remove the alias");
+	} else if ((y = copy_node(l, from, at.line)) != NULL) {
+		y->alias = at;
+		y->end = place(&ev->end_mark, NULL);
+		return;
+	}
+	l->stop = true;
+}
+
+/* A later anchor with the same name hides this one. */
+static void
+add_anchor(struct load *l, struct ynode *y, const yaml_char_t *name)
+{
+	if (y == NULL || name == NULL ||
+	    (y->anchor = copy_text(l, (const char *)name, y->at)) == NULL)
+		return;
+	SLIST_INSERT_HEAD(&l->anchors, y, anchors);
+	report_spelling(l->r, y->at);
+}
+
+/* Two equal keys in one map: YAML readers differ in which one wins. */
+static void
+check_duplicates(const struct ynode *map, struct report *r)
+{
+	const struct ynode *a, *b;
+	char path[YPATH_LEN];
+
+	if (map->kind != Y_MAP)
+		return;
+	STAILQ_FOREACH(a, &map->items, entry) {
+		b = ynode_get(map, a->key->text);
+		if (b == a)
+			continue;
+		report_fix(report_add(r, "E002", a->key->at,
+			       "\"%s\" is given twice, first on line %u, "
+			       "column %u",
+			       ynode_path(a, path, sizeof(path)),
+			       b->key->at.line, b->key->at.col),
+		    strcmp(a->key->text, "<<") == 0 ?
+			"merge several maps with  <<: [*A, *B]" :
+			"keep one of them");
+	}
+}
+
+/*
+ * Gives the open map the entries that it lacks.  They are moved, so that they
+ * count once for Y2, unless a later alias can still name their map.
+ */
+static void
+merge_map(struct load *l, struct ynode *from, bool anchored)
+{
+	struct ynode *y, *next;
+
+	STAILQ_FOREACH_SAFE(y, &from->items, entry, next) {
+		if (l->stop || ynode_get(l->top, y->key->text) != NULL)
+			continue;
+		if (!anchored) {
+			STAILQ_REMOVE(&from->items, y, ynode, entry);
+			attach(l, y->key);
+			attach(l, y);
+		} else if (copy_node(l, y->key, 0) == NULL ||
+		    copy_node(l, y, 0) == NULL)
+			return;
+		l->top->last->merged = true;
+	}
+}
+
+static bool
+is_mergeable(const struct ynode *value)
+{
+	const struct ynode *y;
+
+	STAILQ_FOREACH(y, &value->items, entry)
+		if (value->kind == Y_SEQ && y->kind != Y_MAP)
+			return false;
+	return value->key->plain && value->kind != Y_SCALAR;
+}
+
+/*
+ * Replaces the key << of the open map.  The map's own keys win, and then the
+ * earlier maps of a list.  Any other << stays, as an error for the walk: under an
+ * x- key, all releases accept it.
+ */
+static void
+merge_entries(struct load *l)
+{
+	struct ynode *map = l->top, *last = map->last, *y;
+	struct ynode *value = ynode_get(map, "<<");
+	unsigned index = 0;
+
+	if (value == NULL || !is_mergeable(value))
+		return;
+	for (y = value; y->parent->parent != NULL;)
+		y = y->parent;
+	if (y->key == NULL || strncmp(y->key->text, "x-", 2) != 0)
+		report_spelling(l->r, value->key->at);
+	STAILQ_REMOVE(&map->items, value, ynode, entry);
+	if (value->kind == Y_MAP)
+		merge_map(l, value, value->anchor != NULL);
+	else
+		STAILQ_FOREACH(y, &value->items, entry)
+			merge_map(l, y,
+			    value->anchor != NULL || y->anchor != NULL);
+	STAILQ_FOREACH(y, &map->items, entry)
+		y->index = index++;
+	map->nitems = index;
+	map->last = last;
 }
 
 /*
@@ -309,73 +509,42 @@ open_node(struct load *l, enum ykind kind, bool flow, struct yplace at)
 static void
 close_node(struct load *l, const yaml_event_t *ev)
 {
-	const struct ynode *last = STAILQ_LAST(&l->top->items, ynode, entry);
+	struct ynode *y = l->top;
 
-	l->top->end = l->top->flow || last == NULL ?
-	    place(&ev->end_mark, NULL) :
-	    last->end;
-	l->top = l->top->parent;
+	y->end = y->flow || y->last == NULL ? place(&ev->end_mark, NULL) :
+					      y->last->end;
+	check_duplicates(y, l->r);
+	merge_entries(l);
+	l->top = y->parent;
 	l->depth--;
 }
 
-/* Whether a text is plain matters: "5600" in quotes is no number. */
-static void
+static struct ynode *
 add_scalar(struct load *l, const yaml_event_t *ev, struct yplace at)
 {
 	const char *text = (const char *)ev->data.scalar.value;
-	size_t len = ev->data.scalar.length;
 	struct ynode *y;
 
-	if (memchr(text, '\0', len) != NULL) {
+	if (strlen(text) != ev->data.scalar.length) {
 		report_add(l->r, "E001", at, "a text holds a NUL character");
 		l->stop = true;
-		return;
+		return NULL;
 	}
-	y = add_node(l, Y_SCALAR, at);
-	if (y == NULL)
-		return;
-	y->plain = ev->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
-	y->end = place(&ev->end_mark, NULL);
-	y->text = calloc(1, len + 1);
-	if (y->text == NULL) {
-		report_add(l->r, "E010", at, "out of memory");
-		l->stop = true;
-		return;
-	}
-	memcpy(y->text, text, len);
-	attach(l, y);
+	y = add_text(l, text, ev->data.scalar.style == YAML_PLAIN_SCALAR_STYLE,
+	    at);
+	if (y != NULL)
+		y->end = place(&ev->end_mark, NULL);
+	return y;
 }
 
-/* What YAML has and this file must not. */
+/* Y3 */
 static void
-refuse(struct load *l, const yaml_event_t *ev, struct yplace at)
+refuse_tag(struct load *l, const yaml_char_t *tag, struct yplace at)
 {
-	const yaml_char_t *anchor = NULL, *tag = NULL;
-	struct conf_error *e;
-	const char *what = NULL;
-
-	if (ev->type == YAML_SCALAR_EVENT) {
-		anchor = ev->data.scalar.anchor;
-		tag = ev->data.scalar.tag;
-	} else if (ev->type == YAML_SEQUENCE_START_EVENT) {
-		anchor = ev->data.sequence_start.anchor;
-		tag = ev->data.sequence_start.tag;
-	} else if (ev->type == YAML_MAPPING_START_EVENT) {
-		anchor = ev->data.mapping_start.anchor;
-		tag = ev->data.mapping_start.tag;
-	}
-	if (ev->type == YAML_ALIAS_EVENT)
-		what = "aliases (*name) are";
-	else if (anchor != NULL)
-		what = "anchors (&name) are";
-	else if (tag != NULL)
-		what = "tags (!name) are";
-	if (what == NULL)
-		return;
-	e = report_add(l->r, "E003", at, "%s not allowed", what);
-	report_fix(e,
-	    "write the value out; templates belong to the tool that "
-	    "makes the file");
+	if (tag != NULL)
+		report_fix(report_add(l->r, "E003", at,
+			       "tags (!name) are not allowed"),
+		    "write the value without the tag; a text that begins with ! needs quotes");
 }
 
 /* A leading --- is harmless; only a second document is refused. */
@@ -396,69 +565,45 @@ start_document(struct load *l, const yaml_event_t *ev, struct yplace at)
 
 /*
  * One event.  What is refused is still added to the tree, so that one run
- * finds more than the first anchor.
+ * finds more than the first tag.
  */
 static void
 take(struct load *l, const yaml_event_t *ev)
 {
 	struct yplace at = place(&ev->start_mark, &ev->end_mark);
+	struct ynode *y;
 
-	refuse(l, ev, at);
 	switch (ev->type) {
 	case YAML_DOCUMENT_START_EVENT:
 		start_document(l, ev, at);
 		break;
 	case YAML_MAPPING_START_EVENT:
-		open_node(l, Y_MAP,
+		refuse_tag(l, ev->data.mapping_start.tag, at);
+		y = open_node(l, Y_MAP,
 		    ev->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE,
 		    at);
+		add_anchor(l, y, ev->data.mapping_start.anchor);
 		break;
 	case YAML_SEQUENCE_START_EVENT:
-		open_node(l, Y_SEQ,
+		refuse_tag(l, ev->data.sequence_start.tag, at);
+		y = open_node(l, Y_SEQ,
 		    ev->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE,
 		    at);
+		add_anchor(l, y, ev->data.sequence_start.anchor);
 		break;
 	case YAML_MAPPING_END_EVENT:
 	case YAML_SEQUENCE_END_EVENT:
 		close_node(l, ev);
 		break;
 	case YAML_SCALAR_EVENT:
-		add_scalar(l, ev, at);
+		refuse_tag(l, ev->data.scalar.tag, at);
+		add_anchor(l, add_scalar(l, ev, at), ev->data.scalar.anchor);
 		break;
 	case YAML_ALIAS_EVENT:
-		/* Without its target nothing behind it makes sense. */
-		l->stop = true;
+		add_alias(l, ev, at);
 		break;
 	default:
 		break;
-	}
-}
-
-/* Two equal keys in one map: YAML readers differ in which one wins. */
-static void
-check_duplicates(struct ytree *t, struct report *r)
-{
-	struct ynode *map, *a, *b;
-	char path[YPATH_LEN];
-
-	STAILQ_FOREACH(map, &t->all, all) {
-		if (map->kind != Y_MAP)
-			continue;
-		STAILQ_FOREACH(a, &map->items, entry) {
-			STAILQ_FOREACH(b, &map->items, entry) {
-				if (b == a ||
-				    strcmp(a->key->text, b->key->text) == 0)
-					break;
-			}
-			if (b == NULL || b == a)
-				continue;
-			report_fix(report_add(r, "E002", a->key->at,
-				       "\"%s\" is given twice, first on line "
-				       "%u, column %u",
-				       ynode_path(a, path, sizeof(path)),
-				       b->key->at.line, b->key->at.col),
-			    "keep one of them");
-		}
 	}
 }
 
@@ -482,6 +627,7 @@ ytree_load(struct ytree *t, const char *text, size_t len, struct report *r)
 	memset(&l, 0, sizeof(l));
 	l.t = t;
 	l.r = r;
+	l.bytes = len;
 	if (len > CONF_BYTES_MAX) {
 		report_add(r, "E010", place_of(text, len, 0),
 		    "the file is larger than 1 MiB");
@@ -505,7 +651,8 @@ ytree_load(struct ytree *t, const char *text, size_t len, struct report *r)
 		yaml_event_delete(&ev);
 	}
 	yaml_parser_delete(&p);
-	check_duplicates(t, r);
+	for (; l.top != NULL; l.top = l.top->parent)
+		check_duplicates(l.top, r);
 	return end && !l.stop;
 }
 
@@ -518,6 +665,8 @@ ytree_free(struct ytree *t)
 	STAILQ_FOREACH_SAFE(y, &t->all, all, next) {
 		if (y->text != NULL)
 			freezero(y->text, strlen(y->text));
+		if (y->anchor != NULL)
+			freezero(y->anchor, strlen(y->anchor));
 		free(y);
 	}
 	memset(t, 0, sizeof(*t));

@@ -25,6 +25,7 @@ struct report {
 	unsigned	  n;
 	unsigned	  nerrors;	/* also those not kept */
 	unsigned	  nwarnings;
+	unsigned	  new_spelling;	/* as in struct conf */
 	struct conf_error e[CONF_FOUND_MAX];
 	struct conf_error spare;	/* written when e is full */
 };
@@ -32,6 +33,7 @@ struct report {
 /* A place in the text, from 1; endcol is behind the last character. */
 struct yplace {
 	unsigned line, col, endcol;
+	unsigned used;	/* line of the alias that has copied the value, or 0 */
 };
 
 /*
@@ -43,10 +45,13 @@ struct conf_error *report_add(struct report *, const char *code,
 /* The way out: on a line of its own, or (short) behind the marker. */
 void	 report_fix(struct conf_error *, const char *, ...) PRINTF_LIKE(2, 3);
 void	 report_hint(struct conf_error *, const char *, ...) PRINTF_LIKE(2, 3);
+/* Notes a spelling that clusterd 0.6.0 refuses. */
+void	 report_spelling(struct report *, struct yplace);
 void	 report_finish(struct report *, struct conf_errors *);
 
 /*
- * The tree.  Every node is owned by its tree and lives as long.
+ * The tree, with aliases and merges expanded.  Every node is owned by its tree
+ * and lives as long.
  */
 enum ykind { Y_SCALAR = 0, Y_SEQ, Y_MAP };
 
@@ -54,15 +59,21 @@ struct ynode {
 	enum ykind		 kind;
 	bool			 plain;	/* a scalar without quotes */
 	bool			 flow;	/* a map or list in brackets */
-	struct yplace		 at;
+	bool			 merged; /* into its map, by the key << */
+	struct yplace		 at;	/* of a copy: that of the original */
+	struct yplace		 alias;	/* of the *name that it replaces */
 	struct yplace		 end;	/* behind its last character */
+	char			*anchor; /* its &name, or NULL */
 	char			*text;	/* scalar: NUL-terminated; else NULL */
 	struct ynode		*parent;	/* NULL: the root */
 	struct ynode		*key;	/* of a value in a map; else NULL */
 	unsigned		 index;	/* among the items of the parent */
 	unsigned		 nitems;
 	STAILQ_HEAD(, ynode)	 items;	/* values of a map, entries of a list */
+	/* Its last entry and the entry before it, as written: also a <<. */
+	struct ynode		*last, *before;
 	STAILQ_ENTRY(ynode)	 entry;
+	SLIST_ENTRY(ynode)	 anchors;
 	STAILQ_ENTRY(ynode)	 all;
 };
 
@@ -88,6 +99,12 @@ struct ynode *ynode_find(struct ynode *root, const char *path, bool *exact);
 const char *ynode_path(const struct ynode *, char *buf, size_t size);
 /* Where to point for a node: its text if it is a scalar, else its key. */
 struct yplace ynode_place(const struct ynode *);
+/* Has it an anchor, or did an alias copy it?  Then it may be a secret. */
+bool	 ynode_is_shared(const struct ynode *);
+/* The text of a scalar for a message: "..." if the scalar is shared. */
+const char *ynode_show(const struct ynode *);
+/* Is it an empty value, ~ or null? */
+bool	 ynode_is_null(const struct ynode *);
 
 /* conf_hide.c: a line by its number, from 1, without its end; NULL: none. */
 const char *conf_line(const char *text, size_t len, unsigned line,
@@ -128,6 +145,12 @@ bool	 walk_kind(struct walk *, const struct ynode *, enum ykind,
 /* Its text when it is a scalar with a value, or E005 and NULL. */
 const char *walk_scalar(struct walk *, const struct ynode *,
 	    const char *needs);
+/* Is it this word, in any case? */
+bool	 walk_word(struct walk *, const struct ynode *, const char *word);
+/* Reports an entry << that could not be merged; false for any other entry. */
+bool	 walk_bad_merge(struct walk *, const struct ynode *);
+/* Is it a single value, which stands for a list with that item? */
+bool	 walk_single(struct walk *, const struct ynode *);
 /* At most max items, or E007 and false. */
 bool	 walk_count(struct walk *, const struct ynode *, unsigned max);
 /* A list that can be read, or an error and false.  Then there is room. */

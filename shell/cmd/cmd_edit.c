@@ -163,20 +163,26 @@ add_node(struct edit *e, char *const *words)
 /* Removing. */
 
 /* A list may call a node by its full name. */
+static bool
+names_node(const struct edit *e, const struct ynode *y, const char *name)
+{
+	const struct conf_node *n = conf_node_byname(e->conf, y->text);
+
+	return n != NULL && strcmp(n->name, name) == 0;
+}
+
 static int
 drop_from_list(struct edit *e, const char *name, const char *path)
 {
 	struct ynode *list = yaml_edit_find(&e->yaml, "%s", path), *y;
-	const struct conf_node *n;
 
 	if (list == NULL)
 		return EX_DONE;
-	STAILQ_FOREACH(y, &list->items, entry) {
-		n = conf_node_byname(e->conf, y->text);
-		if (n != NULL && strcmp(n->name, name) == 0)
+	STAILQ_FOREACH(y, &list->items, entry)
+		if (names_node(e, y, name))
 			break;
-	}
-	if (y != NULL && list->nitems == 1)
+	if (list->kind == Y_SCALAR ? names_node(e, list, name) :
+				     y != NULL && list->nitems == 1)
 		return shell_error(e->sh, EX_BAD_FILE, "E_FILE",
 		    "%s would become empty, because it names only %s: name "
 		    "another node there in cluster.yaml, reload, and run the "
@@ -186,11 +192,20 @@ drop_from_list(struct edit *e, const char *name, const char *path)
 	return EX_DONE;
 }
 
+/* A node may have the name of one of the key's words. */
+static int
+drop_from_tie(struct edit *e, const char *name)
+{
+	return e->conf->quorum.tie != TIE_LIST ?
+	    EX_DONE :
+	    drop_from_list(e, name, "quorum.tie_breaker");
+}
+
 static int
 drop_from_lists(struct edit *e, const char *name)
 {
 	const struct conf *c = e->conf;
-	int ex = drop_from_list(e, name, "quorum.tie_breaker");
+	int ex = drop_from_tie(e, name);
 	char path[YPATH_LEN];
 
 	for (unsigned i = 0; ex == EX_DONE && i < c->nfs; i++) {
@@ -256,8 +271,7 @@ set_votes(struct edit *e, char *const *words)
 		    "votes needs a node's name, and 0 to 255 or default");
 	snprintf(value, sizeof(value), "%lld", votes);
 	set_key(e, path, "votes", value);
-	return votes > 0 ? EX_DONE :
-			   drop_from_list(e, name, "quorum.tie_breaker");
+	return votes > 0 ? EX_DONE : drop_from_tie(e, name);
 }
 
 /* Keeps the votes that `cluster add` has not given yet; 0 drops the record. */
@@ -382,7 +396,7 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		return ex;
 	return shell_error(e->sh, EX_BAD_FILE, "E_FILE",
 	    "cluster.yaml cannot be edited, because another value would change "
-	    "too: make the change yourself, and run the command again");
+	    "too, such as one that an alias or a merge key shares: make the change yourself, and run the command again");
 }
 
 static int

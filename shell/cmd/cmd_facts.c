@@ -169,15 +169,17 @@ print_extensions(FILE *out, const struct ytree *t)
 		if (strncmp(key, "x-", 2) == 0 && conf_name_ok(key) &&
 		    y->kind == Y_SCALAR)
 			facts_print(out, "%s=%s", key,
-			    conf_sounds_secret(key, strlen(key)) ? "hidden:" :
-								   y->text);
+			    conf_sounds_secret(key, strlen(key)) ||
+				    ynode_is_shared(y) ?
+				"hidden:" :
+				y->text);
 	}
 }
 
 static bool
 is_at(struct yplace at, const struct conf_error *e)
 {
-	return at.line == e->line && at.col == e->col;
+	return at.line == e->line && at.col == e->col && at.used == e->used;
 }
 
 static void

@@ -104,17 +104,22 @@ find_line_after(const struct yaml_edit *e, const struct ynode *y)
 				 find_next_line(e, find_end(e, y));
 }
 
+/* The bracket or the first entry of a map or list, behind its anchor. */
+static size_t
+find_body(const struct yaml_edit *e, const struct ynode *y)
+{
+	size_t at = find_offset(e, y->at);
+
+	return y->anchor == NULL ? at :
+				   find_token(e, at + 1 + strlen(y->anchor));
+}
+
 /* The first token behind the previous entry: in flow style, a comma. */
 static size_t
 find_separator(const struct yaml_edit *e, const struct ynode *y)
 {
-	const struct ynode *before = STAILQ_FIRST(&y->parent->items);
-
-	if (before == y)
-		return find_offset(e, y->parent->at);
-	while (STAILQ_NEXT(before, entry) != y)
-		before = STAILQ_NEXT(before, entry);
-	return find_token(e, find_end(e, before));
+	return y->before == NULL ? find_body(e, y->parent) :
+				   find_token(e, find_end(e, y->before));
 }
 
 /* An entry begins with its key, or with "- " or "? ". */
@@ -255,16 +260,30 @@ load_tree(struct ytree *t, const char *text, size_t len)
 	return ok;
 }
 
+/* yaml_edit.2: does the text of the entry stand where the tree has it? */
+static bool
+is_in_place(const struct ynode *y)
+{
+	for (; y->parent != NULL; y = y->parent)
+		if (y->merged || y->parent->alias.line != 0)
+			return false;
+	return true;
+}
+
+/* The order of a map does not count: its merged entries come last. */
 static bool
 is_same_tree(const struct ynode *a, const struct ynode *b)
 {
-	if (a->kind != b->kind ||
-	    (a->key != NULL && strcmp(a->key->text, b->key->text) != 0))
+	const struct ynode *map = b;
+
+	if (b == NULL || a->kind != b->kind)
 		return false;
 	if (a->kind == Y_SCALAR)
 		return a->plain == b->plain && strcmp(a->text, b->text) == 0;
 	for (a = STAILQ_FIRST(&a->items), b = STAILQ_FIRST(&b->items);
-	     a != NULL && b != NULL && is_same_tree(a, b);
+	     a != NULL && b != NULL &&
+	     is_same_tree(a,
+		 map->kind == Y_MAP ? ynode_get(map, a->key->text) : b);
 	     b = STAILQ_NEXT(b, entry))
 		a = STAILQ_NEXT(a, entry);
 	return a == b;
@@ -317,26 +336,23 @@ yaml_edit_find(const struct yaml_edit *e, const char *fmt, ...)
 	return exact ? y : NULL;
 }
 
-/* Inserts the entry into the text, and y, which it parses to, into the tree. */
 static void
-insert_entry(struct yaml_edit *e, struct ynode *map, struct ynode *after,
-    const char *entry, struct ynode *y)
+insert_entry(struct yaml_edit *e, const struct ynode *map,
+    const struct ynode *after, const char *entry)
 {
-	size_t start = find_offset(e, map->at);
+	size_t start = find_body(e, map);
 
+	if (after == NULL || after->merged)
+		after = map->last;
 	if (after == NULL)
-		after = STAILQ_LAST(&map->items, ynode, entry);
-	if (after == NULL) {
 		splice_text(e, start + 1, start + 1, entry);
-		STAILQ_INSERT_HEAD(&map->items, y, entry);
-		return;
-	}
-	if (map->flow)
+	else if (map->flow)
 		insert_in_flow(e, after, entry);
 	else
-		insert_line(e, find_line_after(e, after), (int)map->at.col - 1,
+		insert_line(e, find_line_after(e, after),
+		    map->anchor == NULL ? (int)map->at.col - 1 :
+					  MAX(measure_indent(e, start), 0),
 		    entry, "");
-	STAILQ_INSERT_AFTER(&map->items, after, y, entry);
 }
 
 void
@@ -349,19 +365,21 @@ yaml_edit_set(struct yaml_edit *e, struct ynode *map, struct ynode *after,
 	int len = snprintf(entry, sizeof(entry), "%s: %s", key, value);
 
 	if (!load_tree(&one, entry, strlen(entry)) || len >= ENTRY_MAX ||
-	    map == NULL)
+	    map == NULL || map->alias.line != 0 || !is_in_place(map))
 		e->failed = true;
 	if (!e->failed) {
 		y = STAILQ_FIRST(&one.root->items);
 		old = ynode_get(map, y->key->text);
-		if (old == NULL) {
-			insert_entry(e, map, after, entry, y);
-		} else {
-			splice_text(e, find_offset(e, old->at),
+		if (old == NULL || old->merged)
+			insert_entry(e, map, after, entry);
+		else
+			splice_text(e,
+			    find_offset(e,
+				old->alias.line != 0 ? old->alias : old->at),
 			    find_end(e, old), value);
-			STAILQ_INSERT_AFTER(&map->items, old, y, entry);
+		if (old != NULL)
 			STAILQ_REMOVE(&map->items, old, ynode, entry);
-		}
+		STAILQ_INSERT_TAIL(&map->items, y, entry);
 		verify_change(e);
 	}
 	ytree_free(&one);
@@ -374,7 +392,9 @@ yaml_edit_drop(struct yaml_edit *e, struct ynode *y)
 		return;
 	while (y->parent->nitems == 1 && y->parent->parent != NULL)
 		y = y->parent;
-	if (y->parent->flow)
+	if (!is_in_place(y))
+		e->failed = true;
+	else if (y->parent->flow)
 		cut_from_flow(e, y);
 	else
 		cut_from_block(e, y);

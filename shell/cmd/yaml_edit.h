@@ -7,6 +7,9 @@
  *
  * yaml_edit.1  Each change is also made in the tree.  It succeeds only if the
  *              new text parses to that tree, so no other value has changed.
+ * yaml_edit.2  That tree is expanded.  So a change fails inside a value that an
+ *              alias shares or a merge has brought.  A map's own key can still
+ *              override a merged one, and an alias can be replaced or dropped.
  */
 
 #ifndef YAML_EDIT_H

@@ -15,6 +15,7 @@
 #include "config/conf_links.h"
 #include "config/conf_serve.h"
 #include "config/conf_service.h"
+#include "core/common/names.h"
 #include "core/common/version.h"
 #include "node_internal.h"
 
@@ -372,6 +373,32 @@ has_new_service_key(const struct conf *c, uint64_t features, char *why,
 	return false;
 }
 
+/* Each member parses the text itself, so its spelling matters. */
+static bool
+has_new_spelling(const struct node *n, const struct view *v,
+    const struct conf *c, char *why, size_t size)
+{
+	uint16_t older = 0;
+	uint64_t features;
+	unsigned version;
+
+	if (c->new_spelling == 0 || (v->features & FEATURE_0_7) != 0)
+		return false;
+	for (unsigned i = v->n; i-- > 0;)
+		if (v->members[i].node != n->self &&
+		    link_speaks(n->link, v->members[i].node, &version,
+			&features) &&
+		    (features & FEATURE_0_7) == 0)
+			older = v->members[i].node;
+	(void)snprintf(why, size,
+	    "line %u has a spelling that needs clusterd 0.7.0, and %s runs an "
+	    "older version: upgrade all nodes first, or use the basic "
+	    "spellings of cluster.yaml(5)",
+	    c->new_spelling,
+	    older == 0 ? "a member" : node_name(n->conf, older));
+	return true;
+}
+
 bool
 node_conf_applicable(const struct node *n, const struct conf *now, char *why,
     size_t size)
@@ -382,6 +409,8 @@ node_conf_applicable(const struct node *n, const struct conf *now, char *why,
 	uint64_t armed = fencing_least_armed(n->fencing);
 	struct node_remap places;
 
+	if (v != NULL && has_new_spelling(n, v, now, why, size))
+		return false;
 	if (v != NULL && (v->features & FEATURE_0_4) == 0 &&
 	    has_new_key(now, why, size))
 		return false;

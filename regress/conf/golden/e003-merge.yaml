@@ -5,4 +5,10 @@ nodes:
   gamma: {id: 3, links: [10.0.0.3]}
 fencing: manual
 quorum:
-  <<: {two_node: true}
+  <<: two_node
+log:
+  <<: [{level: info}, debug]
+control:
+  "<<": {admin_group: adm}
+services:
+  <<: [db]

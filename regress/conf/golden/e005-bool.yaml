@@ -4,4 +4,4 @@ nodes:
   beta:  {id: 2, links: [10.0.0.2]}
   gamma: {id: 3, links: [10.0.0.3]}
 fencing: manual
-quorum: {wait_for_all: yes, two_node: "false"}
+quorum: {wait_for_all: 1, two_node: "maybe"}

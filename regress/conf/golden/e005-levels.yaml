@@ -9,6 +9,6 @@ fencing:
       agent: fence_apc
       targets: {alpha: {port: 1}, beta: {port: 2}, gamma: {port: 3}}
   levels:
-    alpha: pdu
-    beta: [pdu]
+    alpha: {pdu: 1}
+    beta: [pdu, pdu]
     gamma: [[[pdu]]]

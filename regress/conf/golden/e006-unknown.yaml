@@ -5,5 +5,5 @@ nodes:
   gamma: {id: 3, links: [10.0.0.3]}
 fencing: manual
 membership:
-  heartbeat: 100 ms
+  heartbeat: 1M
   failure_timeout: 2sec

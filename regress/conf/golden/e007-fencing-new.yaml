@@ -5,7 +5,7 @@ nodes:
   gamma: {id: 3, links: [10.0.0.3]}
 fencing:
   test_interval: 3s
-  power_on: yes
+  power_on: later
   devices:
     a: {driver: disc, targets: {alpha: {}, beta: {}, gamma: {}}}
     b: {agent: fence_apc, user: "two words", trusted: 1, at_once: 0, targets: {alpha: {}, beta: {}, gamma: {}}}

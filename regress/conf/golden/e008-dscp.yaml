@@ -5,4 +5,4 @@ nodes:
   gamma: {id: 3, links: [10.0.0.3]}
 fencing: manual
 transport:
-  dscp: EF
+  dscp: af14

@@ -8,4 +8,4 @@ filesystems:
   a: {device: /dev/vg/a, mount: /srv/a, nodes: [delta]}
   b: {device: /dev/vg/b, mount: /srv/b, nodes: [beta, beta]}
   c: {device: /dev/vg/c, mount: /srv/c, nodes: []}
-  d: {device: /dev/vg/d, mount: /srv/d, nodes: alpha}
+  d: {device: /dev/vg/d, mount: /srv/d, nodes: {alpha: 1}}

@@ -1,0 +1,7 @@
+cluster: demo
+nodes:
+  alpha: {id: 1, links: [10.0.0.1]}
+  beta:  {id: 2, links: [10.0.0.2]}
+  Lowest: {id: 3, links: [10.0.0.3]}
+fencing: manual
+quorum: {tie_breaker: Lowest}
