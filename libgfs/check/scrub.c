@@ -242,6 +242,13 @@ visit_batch(struct scrub *s, struct batch *b)
 	return error;
 }
 
+static void
+report_advance(const struct scrub *s, uint32_t done)
+{
+	if (s->o->ops->advance != NULL)
+		s->o->ops->advance(s->o->arg, s->result, done, s->vol.ngroups);
+}
+
 struct group_visit {
 	uint32_t g;
 	struct walk_group bitmap;
@@ -285,6 +292,7 @@ visit_group(struct scrub *s, struct group_visit *v, struct batch *b)
 			i = walk_group_dinode(bm, i + 1);
 		}
 		error = visit_batch(s, b);
+		report_advance(s, v->g);
 	}
 	return error;
 }
@@ -297,8 +305,10 @@ visit_all(struct scrub *s)
 	struct group_visit v = { .g = 0 };
 	int error = b.blocks == NULL ? ENOMEM : 0;
 
-	for (; v.g < s->vol.ngroups && error == 0; v.g++)
+	for (; v.g < s->vol.ngroups && error == 0; v.g++) {
 		error = visit_group(s, &v, &b);
+		report_advance(s, v.g + 1);
+	}
 	walk_group_free(&v.bitmap);
 	dev_free(b.blocks);
 	return error;

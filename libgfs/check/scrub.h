@@ -42,6 +42,9 @@ struct scrub_ops {
 	void	(*damage)(void *, const struct scrub_damage *);
 	/* After each pass. */
 	void	(*progress)(void *, const struct scrub_result *);
+	/* Within a pass, after some inodes or a group.  It may be NULL. */
+	void	(*advance)(void *, const struct scrub_result *, uint32_t done,
+		    uint32_t groups);
 };
 
 struct scrub_options {

@@ -20,6 +20,7 @@
 
 #include "base/usage.h"
 #include "libgfs/check/undo.h"
+#include "libgfs/tools/bar.h"
 #include "libgfs/tools/guard.h"
 #include "libgfs/tools/sb_text.h"
 #include "mkfs_probe.h"
@@ -39,7 +40,6 @@ enum status {
 };
 
 enum {
-	BAR = 40,
 	MEMORY_MAX_MB = 1 << 20
 };
 
@@ -53,7 +53,7 @@ struct fsck {
 	struct unwritable unwritable;
 	const char *undo_file;
 	char path[PATH_MAX];
-	unsigned shown; /* of the progress bar; 0: none is on the screen */
+	struct bar progress;
 	struct tool *tool;
 	struct guard *g;
 	char why[GUARD_WHY];
@@ -66,31 +66,19 @@ static const char synopsis[] =
     "       fsck.gfs --undo [-n] [--alone] [--undo-file file] device\n";
 
 static void
-clear_bar(struct fsck *f)
-{
-	if (f->shown != 0)
-		fprintf(stderr, "\r%*s\r", BAR + 20, "");
-	f->shown = 0;
-}
-
-static void
 show_progress(void *arg, unsigned sweep, uint32_t done, uint32_t groups)
 {
 	struct fsck *f = arg;
-	unsigned percent = (unsigned)((uint64_t)done * 100 / groups);
-	char bar[BAR + 1] = "";
 
-	if (f->shown == sweep * 101 + percent)
-		return;
-	f->shown = sweep * 101 + percent;
-	memset(bar, '=', percent * BAR / 100);
-	fprintf(stderr, "\rsweep %u [%-*s] %3u%%", sweep, BAR, bar, percent);
+	bar_show(&f->progress, "sweep", sweep, done, groups);
 }
 
 static void
 show_line(void *arg, const char *line)
 {
-	clear_bar(arg);
+	struct fsck *f = arg;
+
+	bar_clear(&f->progress);
 	puts(line);
 }
 
@@ -367,7 +355,7 @@ check_and_repair(struct fsck *f, struct dev *dev)
 	if (has_other_contents(f))
 		return FSCK_FAILED;
 	error = check_volume(f->tool->env, dev, &f->check, &res);
-	clear_bar(f);
+	bar_clear(&f->progress);
 	if (error == EMEDIUMTYPE)
 		return print_status(f, FSCK_FAILED,
 		    "%s; if it is a GFS2 volume, give its lock "

@@ -8,6 +8,7 @@
 
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <err.h>
 #include <errno.h>
@@ -17,6 +18,7 @@
 #include "host/procfs.h"
 #include "libgfs/check/scrub.h"
 #include "libgfs/fuse/ctl.h"
+#include "libgfs/tools/bar.h"
 #include "libgfs/tools/tool.h"
 #include "gfs_cmd.h"
 
@@ -33,6 +35,8 @@ struct job {
 	char *device;
 	int fd;
 	bool verbose;
+	struct bar bar;
+	uint64_t inodes; /* of the volume, when the scrub began */
 };
 
 static int
@@ -46,8 +50,9 @@ call_mount(void *arg, struct scrub_call *c)
 static void
 print_damage(void *arg, const struct scrub_damage *d)
 {
-	const struct job *j = arg;
+	struct job *j = arg;
 
+	bar_clear(&j->bar);
 	printf("%s: ", j->name);
 	if (d->inode != 0)
 		printf("inode %llu: ", (unsigned long long)d->inode);
@@ -58,14 +63,26 @@ print_damage(void *arg, const struct scrub_damage *d)
 static void
 print_progress(void *arg, const struct scrub_result *r)
 {
-	const struct job *j = arg;
+	struct job *j = arg;
 
 	if (!j->verbose)
 		return;
+	bar_clear(&j->bar);
 	printf("%s: pass %u: %llu inodes, %llu skipped, %u groups undecided\n",
 	    j->name, r->passes, (unsigned long long)r->inodes,
 	    (unsigned long long)r->skipped, r->undecided);
 	(void)fflush(stdout);
+}
+
+/* Inodes count too, because a few groups may hold all of them. */
+static void
+show_bar(void *arg, const struct scrub_result *r, uint32_t done,
+    uint32_t groups)
+{
+	struct job *j = arg;
+
+	bar_show(&j->bar, "pass", r->passes, r->inodes + done,
+	    j->inodes + groups);
 }
 
 static const char *
@@ -141,6 +158,7 @@ scrub_main(struct tool *tool, void *arg)
 	}
 	j->o.env = tool->env;
 	error = scrub_run(&j->o, &r);
+	bar_clear(&j->bar);
 	dev_close(j->o.dev);
 	if (r.unreadable != 0)
 		warnx(
@@ -185,13 +203,14 @@ parse_number(const char *text, const char *what, unsigned min, unsigned max)
 int
 cmd_scrub(int argc, char **argv)
 {
-	static const struct scrub_ops ops = { call_mount, print_damage,
-		print_progress };
+	struct scrub_ops ops = { call_mount, print_damage, print_progress,
+		NULL };
 	struct job j = { .o = { .ops = &ops,
 			     .arg = &j,
 			     .percent = PERCENT,
 			     .memory = (size_t)MEMORY_MB << 20,
 			     .part = PART } };
+	struct statvfs st;
 	int ch, code;
 
 	while ((ch = getopt(argc, argv, "m:p:v")) != -1) {
@@ -212,6 +231,10 @@ cmd_scrub(int argc, char **argv)
 	j.name = argv[optind];
 	j.fd = cmd_open_mounted(j.name, "scrub");
 	j.device = device_of(&j);
+	if (isatty(STDERR_FILENO) && fstatvfs(j.fd, &st) == 0) {
+		j.inodes = st.f_files - st.f_ffree;
+		ops.advance = show_bar;
+	}
 	code = tool_run(scrub_main, &j, 1);
 	free(j.device);
 	return code;

@@ -40,7 +40,7 @@ progress(void *arg, const struct scrub_result *r)
 int
 scrubber_run(struct scrubber *t)
 {
-	static const struct scrub_ops ops = { call, damage, progress };
+	static const struct scrub_ops ops = { call, damage, progress, NULL };
 	struct scrub_options o = { .env = vol_env(),
 		.ops = &ops,
 		.arg = t,
