@@ -138,17 +138,41 @@ systemd_body() {
 }
 
 atf_test_case html
-html_head() { atf_set require.progs mandoc; }
+html_head() { atf_set require.progs "mandoc python3"; }
 html_body() {
 	atf_check -o ignore env -u MAKEFLAGS make -C "$SRC" O="$PWD/out" html
 	grep -oh 'href="[^"#:]*"' out/html/* | cut -d '"' -f 2 | sort -u >linked
-	(cd "$SRC/man" && printf '%s.html\n' *) | sort >pages
+	(cd "$SRC/man" && printf '%s.html\n' * && echo manual.css) | sort >pages
 	atf_check diff pages linked
 	atf_check grep -q 'href="cluster.yaml.5.html"' out/html/clusterd.8.html
 	atf_check -s exit:1 grep -rE 'debian.org/(cl_|cluster)' out/html
+	atf_check python3 "$SRC/regress/lint/links.py" out/html
+	atf_check -o match:'"clusterd-admin.7.html"' grep -m 1 '<a ' out/html/index.html
+	atf_check -s ignore grep -L 'rel="stylesheet" href="manual.css"' out/html/*.html
+	# The check of links bites.
+	echo '<a href="gfs.5.html#Nowhere">' >out/html/wrong.html
+	atf_check -o inline:'wrong.html: gfs.5.html#Nowhere\n' python3 "$SRC/regress/lint/links.py" out/html
+}
+
+# Administrators search for these words.
+atf_test_case apropos
+apropos_head() { atf_set require.progs "mandb apropos"; }
+apropos_body() {
+	for page in "$SRC"/man/*.[578]; do
+		mkdir -p "man/man${page##*.}" && cp "$page" "man/man${page##*.}" || atf_fail "no copy"
+	done
+	echo "MANDB_MAP $PWD/man $PWD/man" >man.conf
+	atf_check mandb -q -C man.conf "$PWD/man"
+	for word in failover reload monitor backup troubleshoot 'high availability'; do
+		atf_check -o match:'^clusterd-admin ' apropos -C man.conf -M "$PWD/man" "$word"
+	done
+	for pair in failover:fencing monitor:health monitor:metrics; do
+		atf_check -o match:"^clusterd-${pair#*:} " apropos -C man.conf -M "$PWD/man" "${pair%:*}"
+	done
 }
 
 atf_init_test_cases() {
+	atf_add_test_case apropos
 	atf_add_test_case html
 	atf_add_test_case links
 	atf_add_test_case targets

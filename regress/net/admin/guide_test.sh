@@ -24,12 +24,12 @@ ON_SECONDS=150
 # jobs have service_guide_test, job_units_test and recipes/servers.sh.  readme_test
 # has the set-up, and make check-scsi the commands that need an array.
 # mail_test has the alerts, and keep_test the restore, reinstallation and new array.
-# recipes/guest_guide.sh has the tasks for guests.
+# recipes/guest_guide.sh has the tasks for guests, and address_test the new address.
 blocks() {
 	mkdir todo
 	awk '
 	/^\.S[hs] / { skip = / a service$|HAProxy$|by (hand|mail)$| Restore$|Keep a (service|job) running/ }
-	/^\.Ss (Reinstall a node|Move a volume to|.* guests?$)/ { skip = 1 }
+	/^\.Ss (Reinstall a node|Change a node.s address|Move a volume to|.* guests?$)/ { skip = 1 }
 	/^\.Sh (REQUIREMENTS|WHEN PATHS)/ { skip = 1 }
 	skip { next }
 	/^\.S[hs] / { heading = substr($0, 5); sub(/^\\&/, "", heading); n = 0 }
@@ -386,6 +386,10 @@ troubles() {
 	example
 	said "fence confirm gamma"
 	eventually 60 test -e "$D/got" || fail "beta still waits"
+
+	section="Find the logs"
+	example
+	said "gamma.* clusterd\[[0-9]+\]: .*gamma: lost.* mount.gfs\[[0-9]+\]: "
 
 	section="Ask for help"
 	example
