@@ -62,6 +62,17 @@ close_bracket(char bracket)
 
 /* JSON Schema has no flag for patterns that ignore the case. */
 static void
+print_letters(const char *separator, const char *word)
+{
+	printf("%s", separator);
+	for (const char *p = word; *p != '\0'; p++)
+		if (islower((unsigned char)*p))
+			printf("[%c%c]", *p, toupper((unsigned char)*p));
+		else
+			putchar(*p);
+}
+
+static void
 print_any_case(const char *const *words, unsigned n)
 {
 	const char *separator = "";
@@ -70,13 +81,7 @@ print_any_case(const char *const *words, unsigned n)
 	for (unsigned i = 0; i < n; i++) {
 		if (words[i] == NULL)
 			continue;
-		printf("%s", separator);
-		for (const char *p = words[i]; *p != '\0'; p++)
-			if (islower((unsigned char)*p))
-				printf("[%c%c]", *p,
-				    toupper((unsigned char)*p));
-			else
-				putchar(*p);
+		print_letters(separator, words[i]);
 		separator = "|";
 	}
 	printf(")$\"}");
@@ -255,7 +260,7 @@ static void
 print_definitions(void)
 {
 	static const char *const truths[] = { "true", "false", "yes", "no",
-		"on", "off" };
+		"on", "off", "y", "n" };
 
 	open_bracket("definitions", '{');
 	print_line("\"text\": {\"not\": {\"type\": [\"object\", \"array\"]}}");
@@ -276,7 +281,7 @@ print_definitions(void)
 	print_line("\"type\": \"string\"");
 	print_line("\"pattern\": \"^[0-9]+ *(");
 	for (size_t i = 0; i < NITEMS(duration_units); i++)
-		printf("%s%s", i == 0 ? "" : "|", duration_units[i].name);
+		print_letters(i == 0 ? "" : "|", duration_units[i].name);
 	printf(")$\"");
 	close_bracket('}');
 	close_bracket('}');

@@ -111,8 +111,8 @@ def check_samples() -> int:
     samples = list(read_samples())
     for name, text in samples:
         # BaseLoader gives texts only, as YAML 1.2 does for yes and no, and merges nothing.
-        as_texts = yaml.load(re.sub(rb"(?m)^(services|filesystems): *(~|null)? *(#.*)?$(?!\n+ )", b"", text),
-                             yaml.BaseLoader)
+        as_texts = {key: None if value in ("", "~", "null") else value
+                    for key, value in yaml.load(text, yaml.BaseLoader).items()}
         for data in load(text), as_texts:
             for error in VALIDATOR.iter_errors(data):
                 print(f"{name}: {error.json_path}: {error.message}")
