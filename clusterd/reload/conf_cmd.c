@@ -537,6 +537,25 @@ send_history(const struct conf_cmd *r, const struct word_reload *w)
 
 /* Changes. */
 
+/* A node that was absent may lack the revision before the trial. */
+static void
+refuse_on_trial(const struct conf_cmd *r, const struct word_reload *w)
+{
+	const unsigned before = conf_rollback_find(r->trials);
+	char text[256], back[64] = "wait for the end of the trial";
+
+	if (before != 0)
+		snprintf(back, sizeof(back), "type  config rollback %u",
+		    before);
+	snprintf(text, sizeof(text),
+	    "nothing was changed, because cluster.yaml is on trial: %sto keep "
+	    "it, type  config confirm; to restore the previous one, %s",
+	    (w->how & RELOAD_TOGETHER) == 0 ? "first regain quorum; then, " :
+					      "",
+	    back);
+	send_result(r, w, false, text);
+}
+
 /* During a trial only a confirmation or a rollback is accepted. */
 static void
 end_trial(const struct conf_cmd *r, const struct word_reload *w,
@@ -550,10 +569,7 @@ end_trial(const struct conf_cmd *r, const struct word_reload *w,
 	    conf_rollback_restores(r->set, f))
 		propose_for(r, w, f, true, true);
 	else
-		send_result(r, w, false,
-		    "nothing was changed, because cluster.yaml is on trial: to "
-		    "keep it, type  config confirm; to restore the previous "
-		    "one, type  config rollback");
+		refuse_on_trial(r, w);
 }
 
 /*

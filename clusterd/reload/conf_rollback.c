@@ -41,26 +41,29 @@ node_delay(const struct conf_rollback *t)
 }
 
 /*
- * Finds the previous text; a node that was absent leaves the rollback to
- * others.
+ * Finds the previous text, and returns its number.  A node that was absent gets
+ * 0, and leaves the rollback to others.
  */
-static bool
-find_before(const struct conf_rollback *t, const struct trial *trial,
-    struct reload_file *f)
+static unsigned
+find_before(const struct conf_rollback *t, struct reload_file *f)
 {
-	uint8_t id[TRIAL_ID];
-	unsigned i;
-
-	for (i = t->kept->n; i-- > 0;) {
+	for (unsigned i = t->kept->n; i-- > 0;) {
 		f->text = revisions_text(t->kept, &t->kept->v[i], &f->len);
-		if (f->text == NULL)
-			continue;
-		trial_id(id, f->text, f->len);
-		if (memcmp(id, trial->before, TRIAL_ID) == 0)
-			return true;
+		if (f->text != NULL && conf_rollback_restores(t->set, f))
+			return t->kept->v[i].number;
 		reload_forget(f);
 	}
-	return false;
+	return 0;
+}
+
+unsigned
+conf_rollback_find(const struct conf_rollback *t)
+{
+	struct reload_file f = { .text = NULL };
+	const unsigned number = find_before(t, &f);
+
+	reload_forget(&f);
+	return number;
 }
 
 static void
@@ -72,7 +75,7 @@ is_over(void *arg)
 
 	if (!trial_find(t->set->conftext, t->set->conflen, &trial))
 		return;
-	if (find_before(t, &trial, &f))
+	if (find_before(t, &f) != 0)
 		t->back(t->arg, &f);
 	reload_forget(&f);
 	loop_timer_set(t->timer, t->pause + node_delay(t));

@@ -24,6 +24,8 @@ struct conf_rollback *conf_rollback_new(struct loop *,
 void	 conf_rollback_free(struct conf_rollback *);
 /* Restarts the timer; call it whenever a text is activated. */
 void	 conf_rollback_arm(struct conf_rollback *);
+/* This node's number of the revision before the trial; 0 if it lacks that. */
+unsigned conf_rollback_find(const struct conf_rollback *);
 
 /* The active configuration without the old links that a trial adds. */
 struct conf *conf_rollback_plain(const struct parent_setup *);

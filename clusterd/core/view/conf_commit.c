@@ -288,19 +288,18 @@ send_vote(struct conf_commit *r, bool yes, const char *why, struct bus *bus)
 	wbuf_free(&w);
 }
 
+/* Our number of a revision is not that of "config history", so none is named. */
 static void
 log_applied(const struct conf_commit *r, bool back, struct bus *bus)
 {
 	if (back)
 		bus_event(bus, EVK_QUORUM, EVL_WARN,
-		    "cluster.yaml: revision %u restores the previous file, "
-		    "because the change was not confirmed in time",
-		    r->st.now.number);
+		    "cluster.yaml: the previous file is restored, because the "
+		    "change was not confirmed in time, or was rolled back");
 	else
 		bus_event(bus, EVK_QUORUM, EVL_INFO,
-		    "cluster.yaml: revision %u is in force%s, because the "
+		    "cluster.yaml: a new revision is in force%s, because the "
 		    "operator on %s requested it, and all members accept it",
-		    r->st.now.number,
 		    conf_commit_trial(r) > 0 ? " on trial" : "",
 		    bus_name(bus, r->p.node));
 }
