@@ -101,9 +101,9 @@ judge_file(const struct conf *running, const struct conf *file)
 	if (conf_same_meaning(running, file))
 		return PENDING_NO;
 	cost = reload_needs(running, file);
-	return cost == COST_STOP ? PENDING_STOP :
-	    cost == COST_TRIAL	 ? PENDING_TRIAL :
-				   PENDING_RELOAD;
+	if (cost == COST_TRIAL || cost == COST_APART)
+		return PENDING_TRIAL;
+	return cost == COST_STOP ? PENDING_STOP : PENDING_RELOAD;
 }
 
 /* Polls the file for edits that have not been reloaded. */
@@ -335,7 +335,7 @@ struct answer {
 	const struct conf_cmd *r;
 	const struct word_reload *w;
 	unsigned rows;
-	enum reload_cost cost;	      /* of all changes */
+	unsigned costs;		      /* a bit for each enum reload_cost */
 	const struct conf *from, *to; /* of the changes */
 };
 
@@ -381,7 +381,7 @@ change_row(void *arg, const struct conf_change *c)
 		{ "cost", STR_OR_NULL(reload_cost_text(cost)) } };
 
 	send_row(a, row, NITEMS(row));
-	a->cost = MAX(a->cost, cost);
+	a->costs |= 1U << cost;
 }
 
 static void
@@ -405,9 +405,28 @@ is_on_trial(const struct conf_cmd *r)
 
 /* Monitoring checks often, and only on this node. */
 static bool
-asks_members(const struct word_reload *w)
+is_monitoring(const struct word_reload *w)
 {
-	return (w->how & RELOAD_TOGETHER) != 0 && strcmp(w->arg, "here") != 0;
+	return strcmp(w->arg, "here") == 0;
+}
+
+/* Appends all costs, the highest first.  A stop covers the lower ones. */
+static void
+append_costs(unsigned costs, char *text, size_t size)
+{
+	const char *between = "";
+
+	for (enum reload_cost c = COST_REFUSED; c > COST_OPTIONS; c--) {
+		if ((costs >> c & 1) == 0)
+			continue;
+		(void)strlcat(text, between, size);
+		(void)strlcat(text, reload_cost_text(c), size);
+		if (c >= COST_STOP)
+			return;
+		between = "; also: ";
+	}
+	if (between[0] == '\0')
+		(void)strlcat(text, reload_cost_text(COST_NONE), size);
 }
 
 /*
@@ -418,6 +437,7 @@ static bool
 send_changes(const struct conf_cmd *r, const struct word_reload *w,
     const struct conf *from, const struct conf *to, const char *name)
 {
+	const bool is_check = name == r->set->conffile && !is_monitoring(w);
 	struct answer a = { .r = r, .w = w };
 	char text[512];
 	bool ok;
@@ -430,12 +450,21 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 	else if (a.rows == 0)
 		snprintf(text, sizeof(text), "%s: nothing in it has changed",
 		    name);
-	else if (asks_members(w) && a.cost < COST_TRIAL)
+	else if (is_check && a.costs >= 1U << COST_REFUSED)
+		ok = reload_judge(name, from, to, w->how, text, sizeof(text)) !=
+		    RELOAD_REFUSED;
+	else if (!is_monitoring(w) && (w->how & RELOAD_TOGETHER) != 0 &&
+	    a.costs < 1U << COST_TRIAL && !(is_check && is_on_trial(r)))
 		return false;
-	else
-		snprintf(text, sizeof(text),
-		    "%s: %u change%s; cost: %s; nothing was changed yet", name,
-		    a.rows, a.rows == 1 ? "" : "s", reload_cost_text(a.cost));
+	else {
+		snprintf(text, sizeof(text), "%s: %u change%s; cost: ", name,
+		    a.rows, a.rows == 1 ? "" : "s");
+		append_costs(a.costs, text, sizeof(text));
+		if (is_check && is_on_trial(r))
+			(void)strlcat(text, "; the trial must end first",
+			    sizeof(text));
+		(void)strlcat(text, "; nothing was changed yet", sizeof(text));
+	}
 	send_result(r, w, ok, text);
 	return true;
 }
@@ -682,8 +711,9 @@ begin_trial(struct conf_cmd *r, const struct word_reload *w)
 		if (same_text(r->set, f.text, f.len))
 			snprintf(text, sizeof(text),
 			    "%s: nothing in it has changed", path);
-		else if (conf_rollback_begin(r->set, w->arg, &f, text,
-			     sizeof(text)))
+		/* The old links of a trial would hide a move of addresses. */
+		else if (reload_needs(r->set->conf, f.conf) == COST_REFUSED ||
+		    conf_rollback_begin(r->set, w->arg, &f, text, sizeof(text)))
 			how = reload_judge(path, r->set->conf, f.conf, w->how,
 			    text, sizeof(text));
 	}

@@ -254,6 +254,34 @@ check_services(const struct parent_setup *s, const struct conf *now, bool trial,
 }
 
 /*
+ * R3 of reload.c, which an older proposer does not check.  Only this machine
+ * knows whether a new name with new addresses means another machine.  Both ends
+ * of a trial must stay possible, and a node that joins may have missed the
+ * steps between two files.
+ */
+static bool
+changes_identity(const struct parent_setup *s, const struct conf *now,
+    bool joins, char *why, size_t size)
+{
+	const struct conf_node *was = conf_node(s->conf, s->self);
+	const struct conf_node *n = conf_node(now, s->self);
+	struct trial trial;
+
+	if (!joins && trial_find(s->conftext, s->conflen, &trial))
+		return false;
+	if (!joins && reload_renumbers(s->conf, now, why, size))
+		return true;
+	if (n == NULL || strcmp(n->name, was->name) == 0 ||
+	    !link_host_has_address(was) || link_host_has_address(n))
+		return false;
+	snprintf(why, size,
+	    "the file gives this machine's id to %s, whose addresses it "
+	    "lacks, so a fence could hit the wrong machine: give %s another id",
+	    n->name, n->name);
+	return true;
+}
+
+/*
  * conf_prepare.1.  Earlier revisions count too.  vouched: a signed text, or
  * NULL.
  */
@@ -338,7 +366,8 @@ validate_conf(struct loop *loop, int fd, const void *arg)
 	struct trial trial;
 	struct wbuf conf;
 
-	w.ok = reload_load("cluster.yaml", &f, why, sizeof(why));
+	w.ok = reload_load("cluster.yaml", &f, why, sizeof(why)) &&
+	    !changes_identity(s, f.conf, a->job.ok, why, sizeof(why));
 	/*
 	 * Copy it before the old links are added: a trial's lines are not
 	 * signed.

@@ -58,6 +58,56 @@ swap_conf(struct parent_setup *s, struct reload_file *f)
 	*f = was;
 }
 
+/*
+ * The bits, by index in a, of nodes that b lacks or, with named, has renamed.
+ */
+static uint64_t
+find_missing(const struct conf *a, const struct conf *b, bool named)
+{
+	const struct conf_node *n;
+	uint64_t places = 0;
+	unsigned i;
+
+	for (i = 0; i < a->nnodes; i++) {
+		n = conf_node(b, a->nodes[i].id);
+		if (n == NULL ||
+		    (named && strcmp(n->name, a->nodes[i].name) != 0))
+			places |= UINT64_C(1) << i;
+	}
+	return places;
+}
+
+/* Does a node with the file hear all nodes that run the revision? */
+static bool
+hears_all(const struct conf *file, const struct conf *old)
+{
+	bool link = false;
+	unsigned i;
+
+	for (i = 0; i < file->nlinks; i++)
+		link |= conf_link_in(old, file, i) == (int)i;
+	return link && find_missing(old, file, false) == 0 &&
+	    strcmp(file->cluster, old->cluster) == 0 &&
+	    strcmp(file->keyfile, old->keyfile) == 0;
+}
+
+/*
+ * R3 of reload.c: a restart must not apply what every reload refuses.  If the
+ * addresses have changed too, the revision may no longer find this machine.
+ */
+static bool
+is_refused(const struct parent_setup *s)
+{
+	const struct conf *last = s->start.spare.conf;
+	char why[RELOAD_WHY];
+
+	if (!hears_all(s->conf, last) ||
+	    !reload_renumbers(last, s->conf, why, sizeof(why)))
+		return false;
+	warnx("%s: %s; the last revision stays in force", s->conffile, why);
+	return true;
+}
+
 void
 conf_start_choose(struct parent_setup *s, const char *statedir)
 {
@@ -79,7 +129,7 @@ conf_start_choose(struct parent_setup *s, const char *statedir)
 		return;
 	}
 	if (!conf_same_meaning(s->conf, c->spare.conf) &&
-	    !is_behind(&kept, s->conf)) {
+	    !is_behind(&kept, s->conf) && !is_refused(s)) {
 		if (conf_moves_keys(c->spare.conf, s->conf, why, sizeof(why)))
 			warnx("%s: %s", s->conffile, why);
 		c->tentative = true;
@@ -146,39 +196,6 @@ has_address(const struct conf_node *n)
 		    sock_is_local(n->links[i]))
 			return true;
 	return false;
-}
-
-/*
- * The bits, by index in a, of nodes that b lacks or, with named, has renamed.
- */
-static uint64_t
-find_missing(const struct conf *a, const struct conf *b, bool named)
-{
-	const struct conf_node *n;
-	uint64_t places = 0;
-	unsigned i;
-
-	for (i = 0; i < a->nnodes; i++) {
-		n = conf_node(b, a->nodes[i].id);
-		if (n == NULL ||
-		    (named && strcmp(n->name, a->nodes[i].name) != 0))
-			places |= UINT64_C(1) << i;
-	}
-	return places;
-}
-
-/* Does a node with the file hear all nodes that run the revision? */
-static bool
-hears_all(const struct conf *file, const struct conf *old)
-{
-	bool link = false;
-	unsigned i;
-
-	for (i = 0; i < file->nlinks; i++)
-		link |= conf_link_in(old, file, i) == (int)i;
-	return link && find_missing(old, file, false) == 0 &&
-	    strcmp(file->cluster, old->cluster) == 0 &&
-	    strcmp(file->keyfile, old->keyfile) == 0;
 }
 
 /* Do the nodes that the file adds have half of its votes? */

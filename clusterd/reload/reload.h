@@ -31,19 +31,37 @@ void	 reload_forget(struct reload_file *);
 enum reload reload_judge(const char *path, const struct conf *old,
     const struct conf *now, unsigned how, char *text, size_t size);
 
+#define RELOAD_WHY 200
+/* Would a name or a machine move to another id?  Then why has the refusal. */
+bool	 reload_renumbers(const struct conf *old, const struct conf *now,
+    char *why, size_t size);
+
 /* What a change costs those who use the cluster. */
 enum reload_cost {
-	COST_NONE = 0, /* nothing stops */
-	COST_VOLUME,   /* the volume is not mounted meanwhile */
-	COST_SERVICE,  /* the service does not run meanwhile */
-	COST_TRIAL,    /* the links of before have to stay until it is confirmed */
-	COST_STOP      /* clusterd is to be stopped on all nodes */
+	COST_NONE = 0,	/* nothing stops */
+	COST_OPTIONS,	/* the same, but a mount keeps the old value */
+	/* The reload may stop a service: */
+	COST_MOVE,	/* on a node that may no longer run it */
+	COST_UNMOUNTED,	/* on a node that lacks its new volume */
+	/* The members refuse the file while these are in use: */
+	COST_NODE,	/* a removed node */
+	COST_CLIENTS,	/* the gateway */
+	COST_SERVE,	/* the key serve */
+	COST_DROPPED,	/* the volume, on a node that may no longer mount it */
+	COST_DISK,	/* the volume, unless both devices are one disk */
+	COST_VOLUME,
+	COST_SERVICE,
+	/* reload_judge() refuses a plain reload: */
+	COST_TRIAL,	/* the old links have to stay until it is confirmed */
+	COST_APART,	/* the same, but other changes cannot be on trial */
+	COST_STOP,	/* clusterd is to be stopped on all nodes */
+	COST_REFUSED	/* reload_renumbers() */
 };
 const char *reload_cost_text(enum reload_cost);
 /* The cost of one change between the two files.  how: RELOAD_TOGETHER and the like. */
 enum reload_cost reload_cost(const struct conf *old, const struct conf *now,
     unsigned how, const struct conf_change *);
-/* COST_TRIAL or COST_STOP, if a reload with quorum is not enough; else COST_NONE. */
+/* COST_TRIAL or more, if a reload with quorum is not enough; else COST_NONE. */
 enum reload_cost reload_needs(const struct conf *old, const struct conf *now);
 
 #endif /* RELOAD_H */

@@ -4,7 +4,7 @@ $(call archive,regress/rig/gfs.a,$(GFS_RIG_SRCS))
 
 $(foreach p,aio_write counter diskload fsload noise ranges replay,\
     $(call prog,regress/rig/net/$(p),regress/rig/net/$(p).c,))
-$(foreach p,as_kdlm as_kernel as_mount hoard locker owns setlife witness_peer works,\
+$(foreach p,as_kdlm as_kernel as_mount hoard locker owns preview setlife witness_peer works,\
     $(call prog,regress/rig/net/$(p),regress/rig/net/$(p).c clusterd/base/log.c,\
     $(O)/clusterd/kdlm/libplock.a $(TEST_LIBS)))
 $(call prog,regress/rig/net/stale,$(sort $(wildcard regress/rig/net/stale*.c)),)

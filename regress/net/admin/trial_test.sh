@@ -114,6 +114,7 @@ goes_back_body() {
 	done
 	atf_check_equal "$epoch" "$(epoch)"
 	says alpha "was not confirmed in time"
+	none_says "revision [0-9]"
 	# The power fails before the confirmation timeout.
 	cp next $D/beta/cluster.yaml
 	atf_check -o match:"within 20 s" $L sh beta -- $CS -c "reload --confirm 20s"
@@ -130,7 +131,39 @@ goes_back_body() {
 }
 goes_back_cleanup() { cleanup; }
 
+# gamma misses a revision, so its numbers differ from those of the others.
+atf_test_case advice cleanup
+advice_head() { needs 200; }
+advice_body() {
+	begin tr-advice
+	atf_check -o ignore $L sh alpha -- $CS --yes -c "node gamma leave"
+	for line in "# one" "# two"; do
+		echo "$line" >>$D/alpha/cluster.yaml
+		atf_check -o match:"on all 2 nodes" $L sh alpha -- $CS -c reload
+	done
+	cp $D/alpha/cluster.yaml before
+	$L kill gamma
+	$L start gamma
+	is gamma '.quorate and .votes == 3'
+	for n in gamma alpha; do
+		echo "log: {level: debug}" >>$D/beta/cluster.yaml
+		atf_check -o ignore $L sh beta -- $CS -c "reload --confirm 10m"
+		sed 's/5600/5700/' before >$D/$n/cluster.yaml
+		atf_check -o match:"the trial must end first" $L sh $n -- $CS -c "reload --check"
+		atf_check -s exit:1 -e save:refusal $L sh $n -- $CS -c reload
+		advice=$(grep -o 'config rollback.*' refusal)
+		atf_check -o match:"on all 3 nodes" $L sh $n -- $CS -c "$advice"
+		echo "$advice" >>advices
+		all_have before
+	done
+	atf_check_equal 2 "$(sort -u advices | wc -l)"
+	atf_check -o match:"a new revision" -o not-match:"revision [0-9]" \
+	    $L sh alpha -- $CS -c "why config; events"
+}
+advice_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case advice
 	atf_add_test_case confirmed
 	atf_add_test_case goes_back
 }

@@ -175,8 +175,84 @@ ATF_TC_BODY(refusal_names_keys, tc)
 	reload_forget(&now);
 }
 
+#define NODE(name, id, a, b, keys)                                             \
+	name ": {id: " #id ", links: [10.0.0." #a ", 10.0.1." #b "]" keys "}, "
+#define BETA	     NODE("beta", 2, 2, 2, ", full_name: b.org")
+#define GAMMA	     NODE("gamma", 3, 3, 3, "")
+#define BETA_FOR(id) NODE("beta", id, 2, 2, "")
+
+static struct conf *
+parse_nodes(const char *nodes, const char *rest)
+{
+	static struct conf_errors errs;
+	char text[1024];
+	struct conf *c;
+
+	(void)snprintf(text, sizeof(text),
+	    "cluster: prod\nfencing: manual\nnodes: {%s%s}\n%s\n",
+	    NODE("alpha", 1, 1, 1, ""), nodes, rest);
+	c = conf_parse(text, strlen(text), &errs);
+	ATF_REQUIRE_MSG(c != NULL, "%s", errs.e[0].text);
+	return c;
+}
+
+static void
+check_need(enum reload_cost cost, const char *nodes, const char *before,
+    const char *after)
+{
+	struct conf *old = parse_nodes(BETA GAMMA, before);
+	struct conf *now = parse_nodes(nodes, after);
+	char text[512];
+
+	ATF_CHECK_EQ_MSG(cost, reload_needs(old, now), "%s", nodes);
+	ATF_CHECK_EQ(cost != COST_NONE,
+	    reload_judge(FILE_NAME, old, now, RELOAD_TOGETHER, text,
+		sizeof(text)) == RELOAD_REFUSED);
+	ATF_CHECK_MSG(strstr(text, ": :") == NULL, "%s", text);
+	conf_free(old);
+	conf_free(now);
+}
+
+/* R3 of reload.c */
+ATF_TC_WITHOUT_HEAD(identity);
+ATF_TC_BODY(identity, tc)
+{
+	static const char *const refused[] = {
+		BETA_FOR(3) NODE("gamma", 2, 3, 3, ""),
+		NODE("gamma", 2, 2, 2, "") NODE("beta", 3, 3, 3, ""),
+		NODE("beta", 2, 3, 3, "") NODE("gamma", 3, 2, 2, ""),
+		BETA_FOR(2) NODE("gamma", 3, 3, 3, ", full_name: b.org"),
+		BETA NODE("delta", 3, 4, 4, "") NODE("gamma", 4, 3, 3, ""),
+		BETA_FOR(3),
+	};
+	static const char *const allowed[] = {
+		BETA NODE("c", 3, 3, 3, ""),
+		BETA NODE("gamma", 4, 3, 3, ""),
+		NODE("beta", 2, 2, 3, "") NODE("gamma", 3, 3, 2, ""),
+	};
+
+	for (unsigned i = 0; i < NITEMS(refused); i++)
+		check_need(COST_REFUSED, refused[i], "", "");
+	for (unsigned i = 0; i < NITEMS(allowed); i++)
+		check_need(COST_NONE, allowed[i], "", "");
+	check_need(COST_TRIAL, BETA NODE("delta", 3, 4, 4, ""), "", "");
+}
+
+/* No cost advises a trial that would be refused. */
+ATF_TC_WITHOUT_HEAD(no_trial);
+ATF_TC_BODY(no_trial, tc)
+{
+	check_need(COST_APART, NODE("beta", 2, 4, 4, ""), "", "");
+	check_need(COST_APART, BETA NODE("gamma", 3, 4, 4, ""), "",
+	    "services: {db: {unit: db}}");
+	check_need(COST_STOP, BETA NODE("gamma", 3, 3, 4, ""),
+	    "lockspaces: kernel", "lockspaces: kernel");
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, identity);
+	ATF_TP_ADD_TC(tp, no_trial);
 	ATF_TP_ADD_TC(tp, by_path);
 	ATF_TP_ADD_TC(tp, refusal_names_keys);
 	ATF_TP_ADD_TC(tp, reports_changes);
