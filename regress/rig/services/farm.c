@@ -613,10 +613,20 @@ farm_run(uint64_t us)
 		farm_end();
 }
 
-static void
-parse_services(const char *services)
+void
+farm_call(struct machine *m, void (*function)(void))
+{
+	const struct process *p = start_process(m, function);
+
+	while (p->machine != NULL && p->main == function)
+		farm_run(MS);
+}
+
+struct conf *
+farm_parse(const char *services)
 {
 	static struct conf_errors errors;
+	struct conf *conf;
 	char text[4096];
 
 	(void)snprintf(text, sizeof(text),
@@ -633,14 +643,15 @@ parse_services(const char *services)
 		"driver: reservation, targets: {alpha: {}, beta: {}, gamma: {}}" :
 		"agent: fence_apc, targets: {alpha: {port: 1}, beta: {port: 2}, gamma: {port: 3}}",
 	    services);
-	farm.conf = conf_parse(text, strlen(text), &errors);
-	ATF_REQUIRE_MSG(farm.conf != NULL, "%s", errors.e[0].text);
+	conf = conf_parse(text, strlen(text), &errors);
+	ATF_REQUIRE_MSG(conf != NULL, "%s", errors.e[0].text);
+	return conf;
 }
 
 void
 farm_reload(const char *services)
 {
-	parse_services(services);
+	farm.conf = farm_parse(services);
 	EACH_MACHINE(m)
 	if (m->member && !m->isolated)
 		farm_kill_runner(m);
@@ -649,7 +660,7 @@ farm_reload(const char *services)
 void
 farm_begin(const char *services)
 {
-	parse_services(services);
+	farm.conf = farm_parse(services);
 	ATF_REQUIRE_EQ(0, setenv("NOTIFY_SOCKET", "model", 1));
 	log_init("farm", true, false);
 	farm.now = 60 * MINUTE;

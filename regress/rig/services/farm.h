@@ -233,6 +233,10 @@ extern struct farm farm;
 void	 farm_begin(const char *services);
 /* Replaces that section, and restarts the runners of the members. */
 void	 farm_reload(const char *services);
+/* Returns the farm's configuration with that section. */
+struct conf *farm_parse(const char *services);
+/* Runs the function as a process of the machine, until it returns. */
+void	 farm_call(struct machine *, void (*)(void));
 void	 farm_run(uint64_t us);
 void	 farm_explore(bool);
 /* Checks farm.3, and ends a copy; farm_explore(false) ends a copy too. */
