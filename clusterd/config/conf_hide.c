@@ -11,8 +11,8 @@
  *     our top-level keys.
  * conf_hide.3  A key is shown only as far as it looks like a name.
  * conf_hide.4  An alias can make a secret of any value.  So a line with an
- *     anchor, or with an alias as a key, counts as one with a secret-looking key,
- *     and no line under an x- key is shown.  These rules need no valid YAML.
+ *     anchor, or with an alias as a key, counts as one with a secret-looking
+ *     key, and no line under an x- key is shown.  Neither needs valid YAML.
  */
 
 #include <ctype.h>
@@ -89,7 +89,7 @@ line_begins(const char *p, const char *end)
 	    (q + 1 == end || strchr(" \t\r", q[1]) != NULL);
 }
 
-/* A word with x- counts if it is the first of the line, or a colon follows it. */
+/* A word with x- counts if it is the first of its line, or before a colon. */
 static bool
 has_extension(const char *line, const char *end)
 {

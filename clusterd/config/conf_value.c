@@ -139,8 +139,8 @@ mistaken(struct walk *w, const struct ynode *y)
 		report_fix(
 		    report_add(w->r, "W099", y->at,
 			"other YAML parsers do not read \"%s\" as a string",
-			ynode_show(y)),
-		    "write \"%s\", with the quotes", ynode_show(y));
+			y->text),
+		    "write \"%s\", with the quotes", y->text);
 }
 
 /* So is the plug 010, which they take for 8.  Of a secret nothing is said. */

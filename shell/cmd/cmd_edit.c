@@ -396,7 +396,8 @@ apply_edits(struct edit *e, char *const *words, unsigned n)
 		return ex;
 	return shell_error(e->sh, EX_BAD_FILE, "E_FILE",
 	    "cluster.yaml cannot be edited, because another value would change "
-	    "too, such as one that an alias or a merge key shares: make the change yourself, and run the command again");
+	    "too: write out what an alias or a merge key shares, or make the "
+	    "change yourself, and run the command again");
 }
 
 static int
