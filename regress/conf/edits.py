@@ -3,6 +3,7 @@
 """Checks `cluster edit`; edit_test.sh runs it.
 
 edits.py SHELL layouts COUNT   random files in random layouts, against a model
+edits.py SHELL aliases COUNT   the same with anchors, aliases and merge keys
 edits.py SHELL examples FILE...   YAML files, and the examples of manuals
 """
 
@@ -117,6 +118,52 @@ class Layout:
         return text.replace("\n", random.choice(["\n", "\n", "\r\n"])).encode()
 
 
+class AliasLayout(Layout):
+    """Also writes anchors; if it shares values, aliases and merge keys too."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.shares = random.random() < 0.7
+        self.anchors: dict[str, str] = {}  # by the value in JSON
+        self.count = 0
+
+    def add_merges(self, value: Any) -> Any:
+        if not isinstance(value, dict):
+            return value
+        own = {key: self.add_merges(item) for key, item in value.items()}
+        if self.shares and own and random.random() < 0.1:
+            key = random.choice(list(own))
+            own["<<"] = {key: own.pop(key)}
+        return {key: own[key] for key in random.sample(list(own), len(own))}
+
+    def name_value(self, value: Any) -> str:
+        """Returns an anchor with a blank before it, or nothing."""
+        if random.random() < 0.7:
+            return ""
+        self.count += 1
+        self.anchors[json.dumps(value)] = f"a{self.count}"
+        return f" &a{self.count}"
+
+    def write_scalar(self, value: Any) -> str:
+        return "<<" if value == "<<" else super().write_scalar(value)
+
+    def write_flow(self, value: Any, path: tuple[Any, ...], pad: str) -> str:
+        if self.shares and json.dumps(value) in self.anchors and random.random() < 0.5:
+            return "*" + self.anchors[json.dumps(value)]
+        text = super().write_flow(value, path, pad)
+        return f"{self.name_value(value)} {text}".lstrip(" ")
+
+    def write_value(self, value: Any, path: tuple[Any, ...], pad: str) -> str:
+        if not isinstance(value, (dict, list)) or not value or random.random() < self.flow:
+            return " " + self.write_flow(value, path, pad + " ") + self.end_line(path)
+        deeper = pad if isinstance(value, list) and path[-1] == "nodes" and random.random() < 0.5 else pad + "  "
+        text = self.end_line(path) + self.write_block(value, path, deeper)
+        return self.name_value(value) + text
+
+    def write_file(self, model: dict[str, Any]) -> bytes:
+        return super().write_file(self.add_merges(model))
+
+
 def shuffle_keys(value: Any) -> Any:
     if not isinstance(value, dict):
         return value
@@ -186,23 +233,28 @@ def has_part(path: tuple[Any, ...], part: tuple[str, ...]) -> bool:
     return any(path[i : i + len(part)] == part for i in range(len(path)))
 
 
-def check_layout(seed: str) -> None:
+def check_layout(seed: str, kind: type[Layout]) -> str:
     random.seed(seed)
     names = random.sample(NAMES, random.randint(2, 4))
-    model, layout = make_model(names), Layout()
+    model, layout = make_model(names), kind()
     old = layout.write_file(model)
     wanted = copy.deepcopy(model)
     edits, gone = change_model(wanted, names)
     what = f"seed {seed}: {' '.join(edits)}"
     new = run("edit", save("old", old), *edits)
+    if isinstance(layout, AliasLayout) and layout.shares and b"an alias or a merge key" in new.stderr:
+        require(new.returncode == 65 and not new.stdout, what, old, new.stdout)
+        return "refused"
     require(new.returncode == 0, what, old, new.stderr)
     diff = run("facts", "--changes", save("wanted", json.dumps(wanted).encode()), save("new", new.stdout))
     require(diff.returncode == 0 and not diff.stdout, what, old, new.stdout, diff.stdout, diff.stderr)
     for mark, path in layout.comments.items():
+        path = tuple(key for key in path if key != "<<")
         kept = mark.encode() in new.stdout or any(has_part(path, g) for g in gone)
         require(kept, f"{what}: {mark} is lost", old, new.stdout)
     bare = b"\n" in new.stdout.replace(b"\r\n", b"")
     require(not (bare and b"\r\n" in old), f"{what}: mixed line ends", old, new.stdout)
+    return "edited"
 
 
 def read_examples(path: str) -> list[bytes]:
@@ -256,9 +308,11 @@ def check_example(path: str, old: bytes) -> list[str]:
 
 
 def main() -> None:
-    if sys.argv[2] == "layouts":
-        for i in range(int(sys.argv[3])):
-            check_layout(f"{os.environ.get('TEST_SEED', '1')}.{i}")
+    if sys.argv[2] in ("layouts", "aliases"):
+        kind = Layout if sys.argv[2] == "layouts" else AliasLayout
+        done = [check_layout(f"{os.environ.get('TEST_SEED', '1')}.{i}", kind) for i in range(int(sys.argv[3]))]
+        if kind is AliasLayout:
+            print(*(f"{word} {done.count(word)}" for word in ("edited", "refused")), sep="\n")
         return
     done = [d for path in sys.argv[3:] for old in read_examples(path) for d in check_example(path, old)]
     print(*(f"{word} {done.count(word)}" for word in ("valid", "added", "removed")), sep="\n")

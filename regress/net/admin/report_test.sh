@@ -118,9 +118,17 @@ archive_body() {
 	unpacked programs.tar
 	atf_check -o inline:'2\n' grep -c '/usr/bin/true.*hidden' in/cluster.yaml
 
+	# An alias can make a secret of any value.
+	aliased='s/pin: .*/pin: *pin/; s/^transport:/x-a:\n  b: \&pin Geheim-alias\n&/'
+	sed "$aliased" c.yaml >aliased.yaml
+	atf_check -o ignore $O/bin/clustershell -s none report -f aliased.yaml aliased.tar
+	unpacked aliased.tar
+	atf_check -o match:'pin: \{hidden' cat in/cluster.yaml
+
 	# The daemon is down, as it would be with these invalid files.
 	for wrong in 's/^cluster:/clutser:/' 's/pin: /pin: [/' 's/pin: .*/password:Geheim-no-space/' \
-	    's/pin: /pin: \&anchor /' 's/pin: .*/token: "open/' 's/pin: .*/pin: {a,Geheim-key: 1}/'; do
+	    's/pin: /pin: !tag /' 's/pin: .*/token: "open/' 's/pin: .*/pin: {a,Geheim-key: 1}/' \
+	    "$aliased; s/^cluster:/clutser:/" "$aliased; s/ip: /ip: [/"; do
 		sed "$wrong" c.yaml >wrong.yaml
 		rm -f down.tar
 		atf_check -o match:'missing: the answers of all nodes: cannot reach' \
