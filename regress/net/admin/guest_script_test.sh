@@ -8,6 +8,8 @@
 SRC=@SRC@ O=@O@
 # shellcheck source=regress/rig/case.sh
 . "$SRC/regress/rig/case.sh"
+# shellcheck source=regress/rig/net/old.sh
+. "$SRC/regress/rig/net/old.sh"
 require_host
 isolate_case "$@"
 
@@ -393,6 +395,36 @@ record_body() {
 	tests spare 0 .
 }
 
+# This version obeys and continues the release's record, and the release obeys ours.
+atf_test_case record_eighth
+record_eighth_body() {
+	old eighth
+	prepare
+	point "$XML" base
+	atf_check env PATH="$PWD/bin:$OLD/bin:$PATH" "$OLD/sbin/clusterd-guest" start web-1
+	for image in gone top; do
+		point booted $image
+		atf_check env PATH="$PWD/bin:$OLD/bin:$PATH" "$OLD/sbin/clusterd-guest" watch web-1 free
+	done
+	cp "$XML.disks" written
+	tests holder 15 'written to .*/top'
+	tests spare 15 'written to .*/top'
+	write_xml "<disk><source file='$VOLUME/gone'/></disk>"
+	point "$XML" top
+	tests spare 15 'has left .*/gone'
+	write_xml
+	point "$XML" top
+	tests spare 0 .
+
+	# Like the target of a migration, the holder has only the volume's record.
+	rm $STATE/disks
+	switch_disk top
+	atf_check cmp written "$XML.disks"
+	switch_disk base
+	atf_check -s exit:15 -o match:'has left .*/top' sh -c '"$@" 2>&1' sh \
+	    env PATH="$PWD/bin:$OLD/bin:$PATH" "$OLD/sbin/clusterd-guest" test web-1 spare "$XML" "$VOLUME"
+}
+
 atf_test_case needs
 needs_body() {
 	prepare
@@ -597,6 +629,7 @@ failover_body() {
 atf_init_test_cases() {
 	atf_add_test_case failover
 	atf_add_test_case record
+	atf_add_test_case record_eighth
 	atf_add_test_case needs
 	atf_add_test_case labels
 	atf_add_test_case watch

@@ -7,6 +7,7 @@
  */
 
 #include "core/common/version.h"
+#include "core/fencing/fencing_internal.h"
 #include "core/show/show_row.h"
 #include "regress/rig/core/site.h"
 
@@ -469,6 +470,64 @@ CASE(odd_lease)
 	site_free(s);
 }
 
+/* The state that 0.6.0 has stored with a mark.  Never change these bytes. */
+static const char marked_state[] =
+    "\0\6\0\0\0\0\0\0\0\13\0\0\0\0\0\0\0\1\0\1\0\0\0\3"
+    "\0\1\0\0\0\0\0\17\102\101\0\0\2\0\0\0\0\0\17\102\102\0\0\3"
+    "\0\0\0\0\0\17\102\103\0\1\0\0\0\0\0\0\3\0\0\0\0\0\0\0"
+    "\0\0\0\0\3\0\1\1\1\0\2\1\1\0\3\1\1\0\0\0\0\0\0\0"
+    "\0\0\0\0\1\0\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+    "\0\0\0\0\0\11\130\225";
+
+static void
+plant_state(struct machine *m, bool marked)
+{
+	const size_t len = sizeof(marked_state) - 1;
+
+	free(m->state);
+	ATF_REQUIRE((m->state = calloc(1, sizeof(*m->state) + len)) != NULL);
+	m->state->len = len;
+	memcpy(m->state->data, marked_state, len);
+	m->state->data[len - 1] -= !marked;
+}
+
+CASE(stored_mark)
+{
+	for (unsigned marked = 0; marked < 2; marked++) {
+		struct site *s = start_site(ALL);
+
+		site_off(s, ALL);
+		plant_state(&s->m[0], marked);
+		plant_state(&s->m[1], marked);
+		restart(s, OTHERS, OTHERS);
+		ATF_CHECK_EQ(!marked, fences_victim(s));
+		site_free(s);
+	}
+}
+
+/* The wrong plugs in a snapshot of 0.6.0.  Never change these bytes. */
+CASE(sent_mark)
+{
+	static const char bytes[] = "\0\0\0\1\0\4disk\0\3\1"
+				    "\377\377\377\377\377\377\377\377";
+	struct site *s = start_site(ALL);
+	struct fencing *f = s->m[0].node->fencing;
+	struct rbuf r;
+	struct wbuf w;
+
+	rbuf_init(&r, bytes, sizeof(bytes) - 1);
+	plug_get(f, &r);
+	ATF_CHECK(rbuf_done(&r) && fencing_has_mark(f, 3));
+	ATF_CHECK(fencing_set_mark(f, 3, false) && !fencing_has_mark(f, 3));
+	ATF_CHECK(fencing_set_mark(f, 3, true));
+	wbuf_init(&w, sizeof(bytes));
+	plug_put(f, &w);
+	ATF_CHECK(
+	    w.len == sizeof(bytes) - 1 && memcmp(w.data, bytes, w.len) == 0);
+	wbuf_free(&w);
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, keys_return);
@@ -490,5 +549,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, clearing_in_flight);
 	ATF_TP_ADD_TC(tp, endless_registration);
 	ATF_TP_ADD_TC(tp, odd_lease);
+	ATF_TP_ADD_TC(tp, stored_mark);
+	ATF_TP_ADD_TC(tp, sent_mark);
 	return atf_no_error();
 }

@@ -279,6 +279,26 @@ CASE(cold_boot)
 	SOON(runs_on(beta));
 }
 
+/*
+ * Only the file of 0.6.0 says that the key has taken effect, because alpha is
+ * not known to be off.  Never change those bytes.
+ */
+CASE(stored_record)
+{
+	begin(KEYED);
+	lose(alpha, LOSS_POWER);
+	confirm(beta);
+	confirm(third);
+	memset(farm.keys, 0, sizeof(farm.keys));
+	for (struct machine *m = beta; m <= third; m++) {
+		REQUIRE(strcmp(files_find(m, "%s/failover", STATE_DIR)->data,
+			    "1\nweb\n") == 0);
+		files_write(m, STATE_DIR "/failover", "1\nother\nweb\n");
+		farm_boot(m);
+	}
+	SOON(runs_on(beta));
+}
+
 static bool
 disturb(unsigned number)
 {
@@ -322,6 +342,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, removed_key);
 	ATF_TP_ADD_TC(tp, slow_release);
 	ATF_TP_ADD_TC(tp, cold_boot);
+	ATF_TP_ADD_TC(tp, stored_record);
 	ATF_TP_ADD_TC(tp, migration);
 	return atf_no_error();
 }

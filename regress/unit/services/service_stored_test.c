@@ -3,8 +3,8 @@
 
 /*
  * Proves that this version reads each field of the wishes and reports of 0.4.0
- * and 0.5.0, and writes the same bytes.  Never change those bytes.  It also
- * reads the files that 0.5.0 leaves in /run.
+ * to 0.6.0, and writes the same bytes.  Never change those bytes.  It also
+ * reads the files that 0.5.0 and 0.6.0 leave in /run.
  * net/compat/services_test has the releases' real daemons.
  */
 
@@ -160,6 +160,36 @@ ATF_TC_BODY(report_tail, tc)
 	}
 }
 
+/* In the order of their numbers, from 1 on, and of their bits. */
+static const enum reason reasons[] = { REASON_CHECK_FAILED, REASON_READY_FAILED,
+	REASON_VACATES, REASON_ABORT_HANGS, [13] = REASON_UNSETTLED };
+static const enum guest_finding findings[] = { GUEST_KEEPS_RECORD,
+	GUEST_IS_FLAWED, GUEST_IS_OUTDATED, GUEST_HAS_DOUBT, GUEST_LACKS_MEDIUM,
+	GUEST_LACKS_MEMORY, GUEST_IS_UNRECORDED, GUEST_IS_DOWN };
+
+/* The fields of a report before the tail of 0.6.0. */
+#define BEFORE_REASON BEFORE_RESUMES "\0\0\0\0\3\0\0\0\0\0\0\0\4\5"
+
+ATF_TC_WITHOUT_HEAD(report_findings);
+ATF_TC_BODY(report_findings, tc)
+{
+	for (unsigned i = 0; i < NITEMS(reasons); i++) {
+		char bytes[728] = BEFORE_REASON "\0\0\0\1e";
+		char *tail = bytes + sizeof(BEFORE_REASON) - 1;
+		struct service_report r;
+		struct wbuf w;
+
+		tail[0] = (char)(reasons[i] == REASON_OTHER ? 0 : i + 1);
+		tail[1] = (char)(1 << i % 8);
+		service_decode_report(bytes, sizeof(bytes), &r);
+		ATF_CHECK_EQ(reasons[i], r.reason);
+		ATF_CHECK_EQ(findings[i % 8], r.guest);
+		ATF_CHECK_STREQ("e", r.detail);
+		service_encode_report(&w, &r);
+		check_bytes(&w, bytes, sizeof(bytes));
+	}
+}
+
 ATF_TC_WITHOUT_HEAD(vacate_key);
 ATF_TC_BODY(vacate_key, tc)
 {
@@ -194,8 +224,33 @@ check_run_files(void)
 	ATF_CHECK_EQ(6000000000, service_get_permit_time("vm"));
 }
 
-ATF_TC_WITHOUT_HEAD(run_files);
-ATF_TC_BODY(run_files, tc)
+static void
+check_failover_word(void)
+{
+	static const char line[] = "1 vm 9 unit=clusterd-guest@vm.service "
+				   "volume=data failover=reservation\n";
+	static struct service_list held;
+
+	atf_utils_create_file("run/clusterd/services/vm.held", "%s", line);
+	ATF_CHECK(service_read_held(&held) && held.n == 1);
+	ATF_CHECK_EQ(FAILOVER_RESERVATION, held.v[0].failover);
+	ATF_CHECK(service_remove_held("vm") && service_write_held(held.v));
+	ATF_CHECK(
+	    atf_utils_compare_file("run/clusterd/services/vm.held", line));
+}
+
+static void
+check_started_file(void)
+{
+	atf_utils_create_file("run/clusterd/services/db.started", "13\n");
+	ATF_CHECK_EQ(13, service_get_started("db"));
+	ATF_CHECK(service_set_started("db", 26));
+	ATF_CHECK(
+	    atf_utils_compare_file("run/clusterd/services/db.started", "26\n"));
+}
+
+static void
+run_in_chroot(void (*check)(void))
 {
 	const int root = open("/", O_RDONLY);
 
@@ -206,9 +261,27 @@ ATF_TC_BODY(run_files, tc)
 		(void)unshare(CLONE_NEWUSER);
 	if (chroot(".") == -1)
 		atf_tc_skip("chroot(2) needs root or a user namespace");
-	check_run_files();
+	check();
 	/* ATF writes the result outside the work directory. */
 	ATF_REQUIRE(fchdir(root) == 0 && chroot(".") == 0);
+}
+
+ATF_TC_WITHOUT_HEAD(run_files);
+ATF_TC_BODY(run_files, tc)
+{
+	run_in_chroot(check_run_files);
+}
+
+ATF_TC_WITHOUT_HEAD(failover_word);
+ATF_TC_BODY(failover_word, tc)
+{
+	run_in_chroot(check_failover_word);
+}
+
+ATF_TC_WITHOUT_HEAD(started_file);
+ATF_TC_BODY(started_file, tc)
+{
+	run_in_chroot(check_started_file);
 }
 
 ATF_TP_ADD_TCS(tp)
@@ -218,7 +291,10 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, report_key);
 	ATF_TP_ADD_TC(tp, wish_tail);
 	ATF_TP_ADD_TC(tp, report_tail);
+	ATF_TP_ADD_TC(tp, report_findings);
 	ATF_TP_ADD_TC(tp, vacate_key);
 	ATF_TP_ADD_TC(tp, run_files);
+	ATF_TP_ADD_TC(tp, failover_word);
+	ATF_TP_ADD_TC(tp, started_file);
 	return atf_no_error();
 }
