@@ -12,6 +12,7 @@
 #   full    all sections, and "san"
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 #
+# Only "full" may use the releases between the oldest and the newest (rig/net/old.sh).
 # COMMAND builds BUILD/san.  The daemons' logs of a failed case stay in BUILD/logs.
 #
 # release.sh sets RELEASE_RUN to a new folder, which then gets all logs.  A case is
@@ -28,7 +29,8 @@ log=$logs/kyua.log
 . "$here/suite.sh"
 export TEST_SEED="${TEST_SEED:-$(draw_seed)}"
 TIMES_FILE=$logs/times
-unset CHOSEN_MUTANTS CHOSEN_MODELS RELEASE_RUN
+unset CHOSEN_MUTANTS CHOSEN_MODELS RELEASE_RUN SHORT_SUITE
+[ "$part" = full ] || export SHORT_SUITE=yes
 
 # omit_passed LANE TEST...: prints the cases that must still run, and copies the results
 # of the others.  The lane counts, because some cases run again with sanitizers.

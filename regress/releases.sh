@@ -5,6 +5,7 @@
 # releases.sh BUILD: builds the releases for the tests that read rig/net/old.sh.  If that
 # is not possible, the first such test tries again and reports the cause.  If
 # RELEASE_CACHE names a directory, the builds are also kept there for other checkouts.
+# With SHORT_SUITE=yes, it builds only the oldest and the newest.
 # releases.sh -n: names those tests if the git history lacks a release.
 
 SRC=$(cd "$(dirname "$0")/.." && pwd)
@@ -53,7 +54,7 @@ store_build() {
 	rm -f "$2.$$"
 }
 
-for release in $(releases); do
+for release in $(allowed_releases); do
 	[ ! -e "old/$release/built" ] || continue
 	archive=${RELEASE_CACHE:+$(name_archive "$release")}
 	[ ! -e "$archive" ] || restore_build "$release" "$archive"

@@ -129,7 +129,7 @@ cache_body() {
 	mkdir -p regress/rig/net
 	cp "$SRC/regress/releases.sh" regress
 	cp "$SRC/regress/rig/net/old.sh" regress/rig/net
-	printf 'build/sbin/clusterd:\n\t@echo >>%s; seq 9999 >program\nbuild/%%:\n\t@:\n' \
+	printf 'build/sbin/clusterd:\n\t@echo >>%s; seq 9999 >program\nproduct:\n\t@:\nbuild/%%:\n\t@:\n' \
 	    "$PWD/builds" >GNUmakefile
 	commit_all GNUmakefile
 	echo "first $(git rev-parse HEAD)" >regress/release-list
@@ -142,6 +142,11 @@ cache_body() {
 	expect_builds 4
 	expect_builds 5 OLD_CFLAGS=-O1
 	atf_check_equal 1 "$(find cache -type f | wc -l)"
+
+	printf '%s %s\n' middle "$(git rev-parse HEAD)" last "$(git rev-parse HEAD)" >>regress/release-list
+	expect_builds 7 RELEASE_CACHE= SHORT_SUITE=yes
+	atf_check test -e build/old/last/built -a ! -e build/old/middle
+	expect_builds 10 RELEASE_CACHE= SHORT_SUITE=
 }
 
 atf_init_test_cases() {

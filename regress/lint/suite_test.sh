@@ -333,10 +333,54 @@ history_in_ci_body() {
 	ends 0 '2 passed, 0 failed, 0 skipped' env CI=true sh regress/check.sh build
 }
 
+# Prints the releases between the oldest and the newest, as a pattern.
+list_middle_releases() {
+	awk '/^[a-z]/ { print $1 }' "$SRC/regress/release-list" | sed '1d; $d' | paste -sd '|'
+}
+
+# ask_for LINE: the heavy case of the tree runs that line, with old.sh.
+ask_for() {
+	printf '%s\n' "SRC=$PWD O=$PWD/build" ". $PWD/regress/rig/net/old.sh" "one_body() { $1; }" |
+	    cat regress/unit/b_test.sh - >build/regress/unit/b_test
+}
+
+atf_test_case two_releases
+two_releases_head() { atf_set descr "CI builds and runs only the oldest and the newest release"; }
+two_releases_body() {
+	mkdir -p part/net
+	cp "$SRC/regress/targets.sh" part
+	cp -r "$SRC/regress/net/compat" part/net
+	grep -E '^(\[|net$|net/compat)' "$SRC/regress/targets" >part/targets
+	for section in check rest heavy; do
+		sh part/targets.sh "$O" $section || atf_fail "cannot list $section"
+	done >names
+	# shellcheck disable=SC2046 # a list of words
+	atf_check -o save:cases kyua list -k "$O/regress/Kyuafile" $(cat names)
+	atf_check -s exit:1 grep -E "[:_]($(list_middle_releases))(_|\$)" cases
+	for release in $(awk '/^[a-z]/ { print $1 }' "$SRC/regress/release-list" | sed '1b; $b; d'); do
+		atf_check grep -qx "net/compat/handover_test:${release}_states" cases
+	done
+
+	# Any other case fails when it asks for such a release.
+	tree two
+	mkdir -p regress/rig/net build/old/a build/old/b build/old/c
+	touch build/old/a/built build/old/b/built build/old/c/built
+	cp "$SRC/regress/rig/net/old.sh" regress/rig/net
+	printf '%s 0\n' a b c >regress/release-list
+	ask_for 'old a && old c'
+	ends 0 '3 passed, 0 failed, 0 skipped' sh regress/check.sh build rest
+	ask_for 'old b'
+	ends 1 '2 passed, 1 failed, 0 skipped' sh regress/check.sh build rest
+	atf_check -o match:'has no release b' cat out
+	ends 0 '6 passed, 0 failed, 0 skipped' sh regress/check.sh build full
+}
+
 atf_test_case protects_data
 protects_data_head() { atf_set descr "CI omits no past bug, crash, power cut or model"; }
 protects_data_body() {
-	sed '1,/^\[full\]/d; /^#/d' "$SRC/regress/targets" >omitted
+	# The oldest and the newest release stand for those between them.
+	sed '1,/^\[full\]/d; /^#/d' "$SRC/regress/targets" |
+	    grep -vE "^net/compat/compat_test:($(list_middle_releases))_dies\$" >omitted
 	atf_check test -s omitted
 	atf_check -s exit:1 grep -E \
 	    'crash|power_cut|dies|death|kill|failed_once|model' omitted
@@ -457,6 +501,7 @@ atf_init_test_cases() {
 	atf_add_test_case seeds
 	atf_add_test_case history
 	atf_add_test_case history_in_ci
+	atf_add_test_case two_releases
 	atf_add_test_case protects_data
 	atf_add_test_case help
 	atf_add_test_case names

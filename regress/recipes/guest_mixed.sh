@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # A guest migrates in each direction between this version and 0.5.0, which runs on
-# beta, whichever has booted it.
+# beta, whichever has booted it.  RELEASE and NUMBER name another release.
 # shellcheck disable=SC2016 # scripts for the nodes
 
 # shellcheck source=/dev/null
@@ -16,6 +16,7 @@
 . "$SRC/regress/rig/net/old.sh"
 
 FORMAT=qcow2
+: "${RELEASE:=seventh}" "${NUMBER:=0.5.0}"
 
 atf_skip() { skip "$1"; }
 atf_fail() { fail "$1"; }
@@ -64,12 +65,12 @@ try_new_key() {
 }
 
 up_hypervisors
-(cd "$D" && old seventh) || exit
-env -u MAKEFLAGS make -s -C "$(of seventh)/.." -o product O=build install \
-    DESTDIR="$D/old" prefix=/usr || fail "0.5.0 cannot be installed"
+(cd "$D" && old "$RELEASE") || exit
+env -u MAKEFLAGS make -s -C "$(of "$RELEASE")/.." -o product O=build install \
+    DESTDIR="$D/old" prefix=/usr || fail "$NUMBER cannot be installed"
 start_cluster
 install_on_beta old
 must beta 'systemctl start clusterd && clustershell wait fs data 120'
-must alpha 'clustershell nodes | grep "beta.*0\.5\.0"'
+must alpha "clustershell nodes | grep beta | grep -F $NUMBER"
 add_guests web
 run_cases

@@ -4,7 +4,7 @@
 /*
  * The builds of the core that a node may run: this one, the version after it
  * (core/common/version.h), whose names begin with next_ in this program, and
- * seven that are told to lack what an earlier version did not have.
+ * eight that are told to lack what an earlier version did not have.
  *
  * INV_WIRE  a view has the features that the builds of all its members have,
  *	no more and no less; and nobody is sent a frame that it does not know.
@@ -49,6 +49,8 @@ static const struct build build_fourth = { "fourth", FEATURES_FOURTH,
 static const struct build build_fifth = { "fifth", FEATURES_FIFTH, THIS_CORE };
 static const struct build build_sixth = { "sixth", FEATURES_SIXTH, THIS_CORE };
 static const struct build build_seventh = { "seventh", FEATURES_SEVENTH,
+	THIS_CORE };
+static const struct build build_eighth = { "eighth", FEATURES_EIGHTH,
 	THIS_CORE };
 const struct build build_next = { "next", WIRE_FEATURES | 2, next_node_new,
 	next_node_free, next_node_step, next_node_deadline, next_node_check,
@@ -109,8 +111,9 @@ chk_wire(struct sim *s, unsigned node, const struct node_view *v)
 
 /*
  * A fifth of the seeds replace most picks by the second to fifth release.
- * Three fifths mix this build with the seventh, two of them also with the
- * sixth.  The generator is separate, so that other seeds do not depend on it.
+ * The other four fifths mix this build with the eighth, three of them also with
+ * the seventh, and two with the sixth.  The generator is separate, so that
+ * other seeds do not depend on it.
  */
 static const struct build *
 pick_release(const struct sim *s, unsigned node, const struct build *picked)
@@ -121,10 +124,12 @@ pick_release(const struct sim *s, unsigned node, const struct build *picked)
 	uint64_t k;
 
 	sim_generator(s, 31, node, s->nodes[node].life, &rng);
-	if (s->seed % 5 >= 2 && picked == &build_this) {
+	if (s->seed % 5 != 1 && picked == &build_this) {
 		if (s->seed % 5 >= 3 && rng_below(&rng, 2) == 0)
 			return &build_sixth;
-		return rng_below(&rng, 2) == 0 ? &build_seventh : picked;
+		if (s->seed % 5 >= 2 && rng_below(&rng, 2) == 0)
+			return &build_seventh;
+		return rng_below(&rng, 2) == 0 ? &build_eighth : picked;
 	}
 	if (s->seed % 5 != 1)
 		return picked;

@@ -151,7 +151,7 @@ atf_test_case releases
 releases_body() {
 	for world in programs storage; do
 		atf_check -o save:out $SIM -w -W $world -n 3 -T 1 -s 6 -c 11 -v
-		for build in first second third fourth fifth sixth seventh next; do
+		for build in first second third fourth fifth sixth seventh eighth next; do
 			atf_check grep -q "runs the $build build" out
 		done
 	done

@@ -18,7 +18,7 @@
 # shellcheck source=regress/stock/steps.sh
 . "$SRC/regress/stock/steps.sh"
 
-OLD=0f36b941
+OLD=84c62230
 PATIENCE=900 POLL=10
 
 # Columns: the step, the step whose machines it continues with, and its command.

@@ -251,22 +251,11 @@ boot_cold() {
 	judge_cluster
 }
 
-# alpha is upgraded last, and 0.5.0 aborts a migration to a slow node.  The message then
-# asks for the same command again.
 upgrade_cluster() {
 	install_package new
 	must alpha 'clustershell health | grep RESTART_PENDING'
 	read_blocks 'Upgrade node by node'
-	take upgrade
-	attempts=0
-	until (type_in upgrade) >upgrade.out; do
-		cat upgrade.out
-		grep -q 'migration to alpha has failed: libvirt has not answered' upgrade.out &&
-		    [ $((attempts += 1)) -lt 8 ] || fail "the upgrade has failed"
-		judge_guest beta 1
-		soon alpha '! clustershell health | grep SERVICE_UNREADY'
-	done
-	cat upgrade.out
+	example
 	judge_database
 	judge_guest beta 1
 	judge_cluster

@@ -267,6 +267,11 @@ seventh_head() { head 900; }
 seventh_body() { upgrade_from seventh; }
 seventh_cleanup() { stop_all; }
 
+atf_test_case eighth cleanup
+eighth_head() { head 900; }
+eighth_body() { upgrade_from eighth; }
+eighth_cleanup() { stop_all; }
+
 atf_init_test_cases() {
 	atf_add_test_case switched
 	atf_add_test_case accepted
@@ -275,4 +280,5 @@ atf_init_test_cases() {
 	atf_add_test_case mixed
 	atf_add_test_case upgraded
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 }

@@ -37,13 +37,12 @@ no_override() {
 	atf_check -s exit:1 grep override answer
 }
 
-atf_test_case majority cleanup
-majority_head() { needs 900; }
-majority_body() {
-	old second
-	named removed
+# remove_majority RELEASE TEXT: gamma returns with that release, and logs the text.
+remove_majority() {
+	old $1
+	named removed-$1
 	conf alpha beta gamma >three
-	up removed -n 3 -f three --no-fs --no-start
+	up removed-$1 -n 3 -f three --no-fs --no-start
 	for n in alpha beta gamma; do
 		atf_check cp three $D/$n/cluster.yaml
 		atf_check -o ignore $L boot $n
@@ -68,7 +67,7 @@ majority_body() {
 	$L kill alpha
 	$L start alpha
 	await_text alpha health 'type: fence confirm gamma'
-	version gamma second
+	version gamma $1
 	$L start beta
 	$L start gamma
 	await_text beta status 'next .*was removed.*systemctl disable --now clusterd'
@@ -77,7 +76,7 @@ majority_body() {
 	no_override
 	atf_check -s not-exit:0 -e match:'was removed' \
 	    $L sh beta -- $CS --yes -c "quorum override"
-	says gamma 'out of service: .*knows a later incarnation'
+	says gamma "$2"
 	says alpha 'gamma: kept out, because it was removed'
 	atf_check -s not-exit:0 -e match:'beta is not off' \
 	    $L sh alpha -- $CS --yes -c "fence confirm beta"
@@ -102,7 +101,16 @@ majority_body() {
 	is beta '.quorate and .votes == 2'
 	atf_check -s exit:1 grep 'alpha must be fenced' $D/beta/log $D/gamma/log
 }
+
+atf_test_case majority cleanup
+majority_head() { needs 900; }
+majority_body() { remove_majority second 'out of service: .*knows a later incarnation'; }
 majority_cleanup() { cleanup; }
+
+atf_test_case majority_eighth cleanup
+majority_eighth_head() { needs 900; }
+majority_eighth_body() { remove_majority eighth 'was removed'; }
+majority_eighth_cleanup() { cleanup; }
 
 atf_test_case firewall cleanup
 firewall_head() { needs 120; }
@@ -127,5 +135,6 @@ firewall_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case majority
+	atf_add_test_case majority_eighth
 	atf_add_test_case firewall
 }

@@ -120,6 +120,11 @@ seventh_head() { needs 1500 /lib/systemd/systemd; }
 seventh_body() { upgrade_from seventh; }
 seventh_cleanup() { cleanup; }
 
+atf_test_case eighth cleanup
+eighth_head() { needs 1500 /lib/systemd/systemd; }
+eighth_body() { upgrade_from eighth; }
+eighth_cleanup() { cleanup; }
+
 atf_test_case removal cleanup
 removal_head() { needs 1500 /lib/systemd/systemd; }
 removal_body() {
@@ -159,5 +164,6 @@ atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 	atf_add_test_case removal
 }

@@ -74,6 +74,14 @@ seventh_body() {
 }
 seventh_cleanup() { cleanup; }
 
+atf_test_case eighth cleanup
+eighth_head() { needs 480 python3; }
+eighth_body() {
+	old eighth
+	read_on eighth
+}
+eighth_cleanup() { cleanup; }
+
 beside() {
 	needs_mappings
 	old "$1"
@@ -99,4 +107,5 @@ atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 }

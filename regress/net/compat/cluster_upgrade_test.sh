@@ -4,7 +4,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that `cluster upgrade` restarts the nodes and the witness of the fifth to
-# seventh release one at a time, that it stops for an edit, a program or a new error,
+# eighth release one at a time, that it stops for an edit, a program or a new error,
 # and that a second run finishes after any interruption.  package_test has systemd.
 
 SRC=@SRC@
@@ -196,6 +196,17 @@ seventh_body() {
 }
 seventh_cleanup() { clear_away; }
 
+atf_test_case eighth cleanup
+eighth_head() { needs jq sudo; }
+eighth_body() {
+	old eighth
+	start_cluster eighth
+	check_old_record 0.6.0
+	check_refusals 0.6.0
+	check_upgrade
+}
+eighth_cleanup() { clear_away; }
+
 atf_test_case states cleanup
 states_head() { needs_long; }
 states_body() {
@@ -284,6 +295,7 @@ atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 	atf_add_test_case states
 	add_slices sweep 7 needs_long
 }

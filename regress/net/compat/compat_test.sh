@@ -23,6 +23,7 @@ mixed() {
 	case $* in *fifth*) old fifth ;; esac
 	case $* in *sixth*) old sixth ;; esac
 	case $* in *seventh*) old seventh ;; esac
+	case $* in *eighth*) old eighth ;; esac
 	up $1 -n 3 --no-start
 	version alpha $2
 	version beta $3
@@ -278,6 +279,16 @@ seventh_replays_head() { head; }
 seventh_replays_body() { replayed_by c-replays7 new seventh; }
 seventh_replays_cleanup() { cleanup; }
 
+atf_test_case eighth_dies cleanup
+eighth_dies_head() { head; }
+eighth_dies_body() { replayed_by c-eighth eighth new; }
+eighth_dies_cleanup() { cleanup; }
+
+atf_test_case eighth_replays cleanup
+eighth_replays_head() { head; }
+eighth_replays_body() { replayed_by c-replays8 new eighth; }
+eighth_replays_cleanup() { cleanup; }
+
 # shares_view VERSION: alpha starts with VERSION, and joins beta and gamma.  Sets
 # features to those of the view, and writes beta's health to the file "health".
 shares_view() {
@@ -294,45 +305,55 @@ shares_view() {
 	is beta '.votes == 2'
 }
 
-# From the fifth release on, each version adds exactly one bit.
-atf_test_case features cleanup
-features_head() { head; }
-features_body() {
-	for release in $(releases); do
+# compare_features LAB RELEASE...: from the fifth release on, each version adds exactly
+# one bit.  Without its predecessor, the eighth must only have its own.
+compare_features() {
+	name=$1
+	shift
+	for release; do
 		old $release
 	done
-	up c-features -n 3 --no-fs --no-start --detect wan --fencing manual
+	up $name -n 3 --no-fs --no-start --detect wan --fencing manual
 	lab boot beta
 	lab boot gamma
-	for release in $(releases); do
+	before=
+	for release; do
 		shares_view $release
 		case $release in
 		fifth) atf_check_equal $((before | 1 << 35)) $features ;;
 		sixth) atf_check_equal $((before | 1 << 36)) $features ;;
 		seventh) atf_check_equal $((before | 1 << 37)) $features ;;
+		eighth) atf_check_equal $((${before:-$features} | 1 << 38)) $features ;;
 		*) atf_check_equal "$release 0" "$release $((features >> 32))" ;;
 		esac
 		before=$features
 		atf_check -o match:'PEER_VERSION.*an older version runs on alpha' cat health
 	done
 	shares_view new
-	atf_check_equal $((before | 1 << 38)) $features
+	atf_check_equal $((before | 1 << 39)) $features
 	atf_check -o not-match:PEER_VERSION cat health
 	atf_check -s exit:1 grep -hE 'malformed|assert' $D/*/log
 }
+
+atf_test_case features cleanup
+features_head() { head; }
+features_body() { compare_features c-features $(releases); }
 features_cleanup() { cleanup; }
 
+atf_test_case features_eighth cleanup
+features_eighth_head() { head; }
+features_eighth_body() { compare_features c-features8 eighth; }
+features_eighth_cleanup() { cleanup; }
+
 # Our daemon hides the paths that an earlier mount, or an earlier node, reports.
-atf_test_case observers cleanup
-observers_head() { needs 480 losetup setpriv; }
-observers_body() {
-	old fourth
-	up c-observers -n 2 --detect wan --array --size 64 --own-mkfs --no-start
-	version alpha fourth
+hide_paths() {
+	old $1
+	up c-observers-$1 -n 2 --detect wan --array --size 64 --own-mkfs --no-start
+	version alpha $1
 	lab boot alpha
 	lab boot beta
 	quorate
-	version beta fourth
+	version beta $1
 	for node in alpha beta; do
 		lab mount $node || atf_fail "$node cannot mount"
 		fail_read $node
@@ -343,7 +364,16 @@ observers_body() {
 	atf_check -o match:smith-alpha $L sh beta -- $CS -c '@alpha events'
 	atf_check -o match:"inode $inode" $L sh alpha -- $OLD/bin/clustershell -c '@beta events'
 }
+
+atf_test_case observers cleanup
+observers_head() { needs 480 losetup setpriv; }
+observers_body() { hide_paths fourth; }
 observers_cleanup() { cleanup; }
+
+atf_test_case observers_eighth cleanup
+observers_eighth_head() { needs 480 losetup setpriv; }
+observers_eighth_body() { hide_paths eighth; }
+observers_eighth_cleanup() { cleanup; }
 
 # Three versions at once; then nodes are upgraded by one release at a time,
 # and one is downgraded.
@@ -368,11 +398,28 @@ three_body() {
 	becomes beta sixth alpha gamma
 	old seventh
 	becomes alpha seventh beta gamma
+	old eighth
+	becomes beta eighth alpha gamma
 	becomes gamma new alpha beta
 	sound
 	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
 }
 three_cleanup() { cleanup; }
+
+atf_test_case three_eighth cleanup
+three_eighth_head() { head; }
+three_eighth_body() {
+	mixed c-three8 first eighth new
+	begin alpha beta gamma
+	for n in alpha beta gamma; do
+		more $n 20
+	done
+	becomes gamma eighth alpha beta
+	becomes beta new alpha gamma
+	sound
+	atf_check -s exit:1 grep -hE 'malformed|reset|refused|assert' $D/*/log
+}
+three_eighth_cleanup() { cleanup; }
 
 # tries NODE STATUS: a non-blocking flock(1) on NODE exits with STATUS.
 tries() {
@@ -446,6 +493,11 @@ services_seventh_head() { needs 480 mkfs.gfs2 flock; }
 services_seventh_body() { services seventh; }
 services_seventh_cleanup() { cleanup; }
 
+atf_test_case services_eighth cleanup
+services_eighth_head() { needs 480 mkfs.gfs2 flock; }
+services_eighth_body() { services eighth; }
+services_eighth_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -489,6 +541,11 @@ programs_seventh_head() { head; }
 programs_seventh_body() { programs seventh; }
 programs_seventh_cleanup() { cleanup; }
 
+atf_test_case programs_eighth cleanup
+programs_eighth_head() { head; }
+programs_eighth_body() { programs eighth; }
+programs_eighth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case slot
 	atf_add_test_case upgrade
@@ -508,19 +565,26 @@ atf_init_test_cases() {
 	atf_add_test_case sixth_replays
 	atf_add_test_case seventh_dies
 	atf_add_test_case seventh_replays
+	atf_add_test_case eighth_dies
+	atf_add_test_case eighth_replays
 	atf_add_test_case features
+	atf_add_test_case features_eighth
 	atf_add_test_case observers
+	atf_add_test_case observers_eighth
 	atf_add_test_case three
+	atf_add_test_case three_eighth
 	atf_add_test_case services
 	atf_add_test_case services_third
 	atf_add_test_case services_fourth
 	atf_add_test_case services_fifth
 	atf_add_test_case services_sixth
 	atf_add_test_case services_seventh
+	atf_add_test_case services_eighth
 	atf_add_test_case programs
 	atf_add_test_case programs_third
 	atf_add_test_case programs_fourth
 	atf_add_test_case programs_fifth
 	atf_add_test_case programs_sixth
 	atf_add_test_case programs_seventh
+	atf_add_test_case programs_eighth
 }

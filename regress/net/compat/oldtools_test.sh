@@ -459,11 +459,10 @@ names() {
 	check_own_words
 }
 
-atf_test_case forms
-forms_head() { needs 900 cc python3; }
-forms_body() {
+# compare_forms RELEASE...
+compare_forms() {
 	echo 'void assert_failed(void) { __builtin_trap(); }' >assert.c
-	for release in $(releases); do
+	for release; do
 		old $release
 		# The parser calls none of the functions that commands.c names.
 		rows=$(find $OLD -path '*/shell/cmd/commands.o')
@@ -475,6 +474,14 @@ forms_body() {
 		    $O/regress/rig/net/parse_command
 	done
 }
+
+atf_test_case forms
+forms_head() { needs 900 cc python3; }
+forms_body() { compare_forms $(releases); }
+
+atf_test_case forms_eighth
+forms_eighth_head() { needs 900 cc python3; }
+forms_eighth_body() { compare_forms first eighth; }
 
 atf_test_case names
 names_head() { needs 480 make mkfs.gfs2; }
@@ -499,6 +506,10 @@ names_sixth_body() { names sixth; }
 atf_test_case names_seventh
 names_seventh_head() { needs 480 make mkfs.gfs2; }
 names_seventh_body() { names seventh; }
+
+atf_test_case names_eighth
+names_eighth_head() { needs 480 make mkfs.gfs2; }
+names_eighth_body() { names eighth; }
 
 # metrics NODE: prints every family with its type, and every series with its
 # label names.  Series of clusterd_health are omitted: they exist only during a
@@ -593,6 +604,11 @@ volume_seventh_head() { needs 480 mkfs.gfs2 python3 flock; }
 volume_seventh_body() { volume seventh; }
 volume_seventh_cleanup() { cleanup; }
 
+atf_test_case volume_eighth cleanup
+volume_eighth_head() { needs 480 mkfs.gfs2 python3 flock; }
+volume_eighth_body() { volume eighth; }
+volume_eighth_cleanup() { cleanup; }
+
 # Each of these runs against each release.
 both="shells orders quorum_disk witness options"
 for name in $both; do
@@ -611,16 +627,19 @@ atf_init_test_cases() {
 		done
 	done
 	atf_add_test_case forms
+	atf_add_test_case forms_eighth
 	atf_add_test_case names
 	atf_add_test_case names_third
 	atf_add_test_case names_fourth
 	atf_add_test_case names_fifth
 	atf_add_test_case names_sixth
 	atf_add_test_case names_seventh
+	atf_add_test_case names_eighth
 	atf_add_test_case volume
 	atf_add_test_case volume_third
 	atf_add_test_case volume_fourth
 	atf_add_test_case volume_fifth
 	atf_add_test_case volume_sixth
 	atf_add_test_case volume_seventh
+	atf_add_test_case volume_eighth
 }

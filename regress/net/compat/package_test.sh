@@ -4,7 +4,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves that apt and `cluster upgrade` take three machines with systemd from the
-# package of the fifth to seventh release to ours, while two services write to the
+# package of the fifth to eighth release to ours, while two services write to the
 # volume.  No synced write is lost, no node is fenced, and no journal is replayed.
 
 SRC=@SRC@
@@ -86,8 +86,14 @@ seventh_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
 seventh_body() { upgrade_from seventh; }
 seventh_cleanup() { cleanup; }
 
+atf_test_case eighth cleanup
+eighth_head() { needs 1800 dh dpkg /lib/systemd/systemd; }
+eighth_body() { upgrade_from eighth; }
+eighth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 }

@@ -4,10 +4,11 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Proves on whole machines that this version takes over the services of the fifth
-# to seventh release.  It reads the keys clusterd.service/, the held files, the record
+# to eighth release.  It reads the keys clusterd.service/, the held files, the record
 # .services and the wishes service.NAME.  Each step leaves it only one source.
 # Also proves a failover in both directions between the two versions, and that a guest
-# of the seventh release survives the upgrade.  A paused guest prevents the next upgrade.
+# of the seventh or eighth release survives the upgrade.  A paused guest prevents the
+# next upgrade.
 
 SRC=@SRC@
 O=@O@
@@ -187,6 +188,11 @@ seventh_head() { needs 900 make systemctl; }
 seventh_body() { take_over seventh; }
 seventh_cleanup() { cleanup; }
 
+atf_test_case eighth cleanup
+eighth_head() { needs 900 make systemctl; }
+eighth_body() { take_over eighth; }
+eighth_cleanup() { cleanup; }
+
 # A script stands in for libvirt.  Its migration waits while D/slow exists.
 add_libvirt() {
 	sed "s|@RECORDS@|$D|" "$SRC/regress/lab/admin_virsh" >"$D/virsh"
@@ -271,12 +277,8 @@ refuse_paused_guest() {
 	has_guest beta alpha
 }
 
-atf_test_case guest_seventh cleanup
-guest_seventh_head() { needs 900 make systemctl; }
-guest_seventh_body() {
-	ON_SECONDS=600
-	start_guest seventh
-	leave_record
+# take_over_guest NUMBER: the version that the daemons run.
+take_over_guest() {
 	install_during_migration
 	# Our script reads the release's NAME.guest.
 	must alpha 'clustershell service vm move beta'
@@ -291,14 +293,54 @@ guest_seventh_body() {
 	    clustershell node beta resume --return"
 	has_guest beta alpha
 	must beta 'test ! -e /etc/cluster/upgrading'
-	must alpha '! clustershell nodes | grep -F 0.5.0'
+	must alpha "! clustershell nodes | grep -F $1"
+}
+
+atf_test_case guest_seventh cleanup
+guest_seventh_head() { needs 900 make systemctl; }
+guest_seventh_body() {
+	ON_SECONDS=600
+	start_guest seventh
+	leave_record
+	take_over_guest 0.5.0
 	refuse_paused_guest
 }
 guest_seventh_cleanup() { cleanup; }
 
+# Only the version that has begun a run continues it (upgrade.2), so the release's
+# record gets our number.  By its line rests=, the unit lazy need not run.
+continue_record() {
+	number=$("$O/sbin/clusterd" --version | cut -d ' ' -f 2)
+	must beta "systemctl stop lazy.service && systemctl start app lazy.socket &&
+	    sed s/^begun=.*/begun=$number/ /run/record >/etc/cluster/upgrading"
+	must alpha 'clustershell --yes cluster upgrade >/run/said 2>&1; cat /run/said &&
+	    grep -q "An earlier run" /run/said && grep -q "All members run" /run/said'
+	must beta 'test ! -e /etc/cluster/upgrading && ! systemctl is-active lazy.service'
+}
+
+atf_test_case guest_eighth cleanup
+guest_eighth_head() { needs 900 make systemctl; }
+guest_eighth_body() {
+	ON_SECONDS=600
+	start_guest eighth
+	add_unit lazy.socket '[Socket]' ListenStream=/run/lazy
+	cp "$D/units/app.service" "$D/units/lazy.service"
+	install_units
+	must beta 'systemctl start lazy.socket lazy.service'
+	leave_record
+	must beta 'cp /etc/cluster/upgrading /run/record && grep -x rests=lazy.service /run/record &&
+	    systemctl stop lazy.socket lazy.service'
+	take_over_guest 0.6.0
+	continue_record
+	refuse_paused_guest
+}
+guest_eighth_cleanup() { cleanup; }
+
 atf_init_test_cases() {
 	atf_add_test_case guest_seventh
+	atf_add_test_case guest_eighth
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 }

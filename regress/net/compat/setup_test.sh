@@ -3,9 +3,10 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Proves that this version continues a `cluster create` of the fifth to seventh
+# Proves that this version continues a `cluster create` of the fifth to eighth
 # release from its unfinished.yaml, before and after the format, and adds a node to
-# that file.  It also obeys the sixth's keys x-keep-volume and x-pending-votes-of-id-N.
+# that file.  It also obeys the keys x-keep-volume and x-pending-votes-of-id-N, which
+# the sixth has added.
 
 SRC=@SRC@
 O=@O@
@@ -79,10 +80,14 @@ seventh_head() { needs; }
 seventh_body() { continue_create seventh; }
 seventh_cleanup() { clear_away; }
 
-atf_test_case sixth_keys cleanup
-sixth_keys_head() { needs; }
-sixth_keys_body() {
-	old sixth
+atf_test_case eighth cleanup
+eighth_head() { needs; }
+eighth_body() { continue_create eighth; }
+eighth_cleanup() { clear_away; }
+
+# obey_keys RELEASE
+obey_keys() {
+	old "$1"
 	hosts alpha beta gamma
 	atf_check -o ignore -e ignore mkfs.gfs -O --alone -j 3 -J 8 -t demo:data "$(cat data.loop)"
 	set -- --keep-volume --others-off --no-reservations
@@ -105,11 +110,22 @@ sixth_keys_body() {
 	must alpha 'clustershell cluster facts --running | grep -x node.gamma.votes=1 &&
 	    ! grep x-pending /etc/cluster/cluster.yaml'
 }
+
+atf_test_case sixth_keys cleanup
+sixth_keys_head() { needs; }
+sixth_keys_body() { obey_keys sixth; }
 sixth_keys_cleanup() { clear_away; }
+
+atf_test_case eighth_keys cleanup
+eighth_keys_head() { needs; }
+eighth_keys_body() { obey_keys eighth; }
+eighth_keys_cleanup() { clear_away; }
 
 atf_init_test_cases() {
 	atf_add_test_case fifth
 	atf_add_test_case sixth
 	atf_add_test_case seventh
+	atf_add_test_case eighth
 	atf_add_test_case sixth_keys
+	atf_add_test_case eighth_keys
 }

@@ -492,7 +492,7 @@ findings() {
 
 # A case is called NAME_RELEASE, but only NAME for the second release.
 cases=
-for release in second third fourth fifth sixth seventh; do
+for release in second third fourth fifth sixth seventh eighth; do
 	case $release in
 	second) names="histories disk_fence failed_writes" ;;
 	third) names="$names signatures removed standby ring undo" ;;

@@ -27,7 +27,7 @@ install_build() {
 	echo "$D/$1/mock" >"$D/$1/build"
 }
 
-# start_cluster LAB COUNT [QUORUM]
+# start_cluster LAB COUNT [QUORUM [BUILD]]
 start_cluster() {
 	up "$1" -n "$2" --detect wan --links 1 --array --size 64 --no-start --own-mkfs --fencing manual
 	K=$D/keys targets='' levels=''
@@ -38,7 +38,7 @@ start_cluster() {
 		targets="$targets$name: {}, " levels="$levels$name: [[disk]], "
 		echo "[ -e $K/type ] && [ ! -e $K/key.$(path_of "$name") ] && heal= || heal=heal
 		    $O/regress/rig/net/array $D/array $name \$heal refuse >/dev/null 2>&1" >>"$K/enforce"
-		install_build "$name" "$O"
+		install_build "$name" "${4:-$O}"
 		lab harmless "$name" || atf_fail "$name could reboot this machine"
 	done
 	cat >"$D/cluster.yaml" <<-END
@@ -135,6 +135,38 @@ late_body() {
 }
 late_cleanup() { cleanup; }
 
+# The release marks gamma.  This version learns that from the members, and after a
+# cold start from the release's state files.
+atf_test_case marks_eighth cleanup
+marks_eighth_body() {
+	old eighth
+	start_cluster forgotten-marks 3 '' "$OLD"
+	idle alpha
+	late=$K/late.$(path_of gamma)
+	: >"$late"
+	forget_keys
+	eventually 120 test -s "$late" || atf_fail "gamma does not register"
+	rm "$late"
+	await_reservation
+	await_finding alpha 'error FENCE_KEYS.*gamma standby; reboot'
+	for build in "$O" "$OLD"; do
+		lab kill alpha && rm -r "$D/alpha/state"/* && install_build alpha "$build" &&
+		    lab start alpha || atf_fail "alpha does not start from $build"
+		await_mount alpha
+		await_finding alpha 'error FENCE_KEYS.*gamma standby; reboot'
+	done
+
+	for name in gamma beta alpha; do
+		lab kill $name || atf_fail "$name stays on"
+	done
+	for name in alpha beta; do
+		install_build $name "$O" && lab start $name || atf_fail "$name is not upgraded"
+	done
+	says alpha 'gamma: attempt . failed.*may still reach the disks'
+	atf_check -s exit:1 grep 'gamma is \(fenced\|cut off\)' "$D/alpha/log" "$D/beta/log"
+}
+marks_eighth_cleanup() { cleanup; }
+
 # The printed step removes the mark of an unanswered registration.
 atf_test_case late_remedy cleanup
 late_remedy_body() {
@@ -208,6 +240,7 @@ atf_init_test_cases() {
 	atf_add_test_case pair
 	atf_add_test_case absent
 	atf_add_test_case late
+	atf_add_test_case marks_eighth
 	atf_add_test_case late_remedy
 	atf_add_test_case late_start
 	atf_add_test_case interrupted

@@ -10,6 +10,16 @@ releases() {
 	awk '/^[a-z]/ { print $1 }' "$SRC/regress/release-list"
 }
 
+# allowed_releases: prints those that this run may build.  CI sets SHORT_SUITE, and
+# has only the oldest and the newest.
+allowed_releases() {
+	if [ -n "${SHORT_SUITE:-}" ]; then
+		releases | sed '1b; $b; d'
+	else
+		releases
+	fi
+}
+
 # commit_of RELEASE
 commit_of() {
 	awk -v name="$1" '$1 == name { print $2 }' "$SRC/regress/release-list"
@@ -54,6 +64,8 @@ build_old() {
 # skips the test.
 old() {
 	set -- "${1:-first}"
+	allowed_releases | grep -qx "$1" || atf_fail "this run has no release $1: \
+only the section [full] of regress/targets may use more than the oldest and the newest"
 	commit=$(commit_of "$1")
 	OLD=$(of "$1")
 	OLDSRC=${OLD%/build}
