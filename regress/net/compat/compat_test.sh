@@ -498,6 +498,33 @@ services_eighth_head() { needs 480 mkfs.gfs2 flock; }
 services_eighth_body() { services eighth; }
 services_eighth_cleanup() { cleanup; }
 
+# The release cannot read an alias, so a reload of one waits for its upgrade.
+atf_test_case spelling_eighth cleanup
+spelling_eighth_head() { head; }
+spelling_eighth_body() {
+	old eighth
+	up c-spelling -n 3 --no-fs --no-start --detect wan --fencing manual
+	version beta eighth
+	for n in alpha beta gamma; do
+		cp $D/cluster.yaml $D/$n/cluster.yaml
+		lab boot $n
+	done
+	is alpha '.votes == 3'
+	printf '%s\n' 'x-level: &level debug' 'log: {level: *level}' >>$D/alpha/cluster.yaml
+	atf_check -s not-exit:0 -o ignore -e match:'alias|anchor' $OLD/sbin/clusterd -n -f $D/alpha/cluster.yaml
+	atf_check -s exit:1 -o ignore -e match:'needs clusterd 0.7.0, and beta runs an older' \
+	    $L sh alpha -- $CS -c reload
+	for n in beta gamma; do
+		atf_check cmp $D/cluster.yaml $D/$n/cluster.yaml
+	done
+	lab kill beta
+	version beta new
+	lab start beta
+	eventually 60 cs alpha reload || atf_fail "$(cs alpha reload 2>&1)"
+	eventually 60 cmp $D/alpha/cluster.yaml $D/beta/cluster.yaml || atf_fail "beta lacks the file"
+}
+spelling_eighth_cleanup() { cleanup; }
+
 # A mount and its node's daemon are upgraded separately, in either order.
 programs() {
 	mixed c-programs-$1 $1 new new
@@ -580,6 +607,7 @@ atf_init_test_cases() {
 	atf_add_test_case services_sixth
 	atf_add_test_case services_seventh
 	atf_add_test_case services_eighth
+	atf_add_test_case spelling_eighth
 	atf_add_test_case programs
 	atf_add_test_case programs_third
 	atf_add_test_case programs_fourth

@@ -140,7 +140,7 @@ late_cleanup() { cleanup; }
 atf_test_case marks_eighth cleanup
 marks_eighth_body() {
 	old eighth
-	start_cluster forgotten-marks 3 '' "$OLD"
+	start_cluster forgotten-marks 3 'wait_for_all: false' "$OLD"
 	idle alpha
 	late=$K/late.$(path_of gamma)
 	: >"$late"
