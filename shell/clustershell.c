@@ -33,13 +33,17 @@ run_file(struct shell *sh, const char *path)
 	char *line = NULL;
 	size_t size = 0;
 	unsigned lineno = 0;
+	ssize_t len;
 	int ex, first = EX_DONE;
 
 	if (f == NULL)
 		err(66, "%s", path);
-	while (!sh->quit && getline(&line, &size, f) != -1) {
+	while (!sh->quit && (len = getline(&line, &size, f)) != -1) {
 		lineno++;
-		ex = shell_run(sh, line);
+		ex = strlen(line) == (size_t)len ?
+		    shell_run(sh, line) :
+		    shell_error(sh, EX_BAD_USAGE, "E_USAGE",
+			"the line has a NUL character: save the file as UTF-8");
 		if (ex == EX_DONE)
 			continue;
 		fprintf(stderr, "%s:%u: the command above failed\n", path,

@@ -28,11 +28,8 @@ confirmed(struct shell *sh, const char *warning, const char *node)
 	if (!sh->interactive)
 		return false;
 	printf("%s: %s\nType %s to go on: ", node, warning, node);
-	fflush(stdout);
-	if (!interrupt_or_line(answer, sizeof(answer)))
-		return false;
-	answer[strcspn(answer, "\r\n")] = '\0';
-	return strcmp(answer, node) == 0;
+	return interrupt_or_line(answer, sizeof(answer)) &&
+	    strcmp(answer, node) == 0;
 }
 
 int
@@ -66,6 +63,8 @@ run_request(struct shell *sh, const struct command *cmd,
 	char text[1024], programs[4096];
 	int error;
 
+	if ((error = cmd_check_node(sh, cmd)) != EX_DONE)
+		return error;
 	if (cmd_is(cmd, "umount") && cmd->force)
 		request = "umount-force";
 	if (stop || cmd_is(cmd, "node-leave")) {
@@ -125,7 +124,7 @@ run_request(struct shell *sh, const struct command *cmd,
 	return EX_DONE;
 }
 
-/* The prompt buffers sh->out, but warnings must come before its question. */
+/* At the prompt, the warnings come before the question. */
 int
 cmd_act(struct shell *sh, const struct command *cmd)
 {

@@ -49,10 +49,7 @@ config_print_warnings(FILE *out, const struct table *t)
 	}
 }
 
-/*
- * Shows an interactive user the changes, and asks for confirmation.  It writes
- * to stdout directly, since sh->out is buffered for the pager.
- */
+/* Shows an interactive user the changes, and asks for confirmation. */
 bool
 config_agreed(struct shell *sh, const struct command *cmd)
 {
@@ -60,25 +57,28 @@ config_agreed(struct shell *sh, const struct command *cmd)
 	struct table *t = table_new();
 	char answer[128], arg[544];
 	bool some;
+	int error;
 
 	if (t == NULL)
 		return false;
 	snprintf(arg, sizeof(arg), "0 %s", cmd->arg);
-	/* The command itself reports any error. */
-	some = cl_show(sh->cl, back ? "config-diff" : "config-check",
-		   back ? arg : "", table_row, t) == 0 &&
-	    table_rows(t) > 0;
+	error = cl_show(sh->cl, back ? "config-diff" : "config-check",
+	    back ? arg : "", table_row, t);
+	/* Without differences, the command itself reports any error. */
+	some = table_rows(t) > 0;
 	if (some)
 		text_table(stdout, t, shell_columns());
 	table_free(t);
 	if (!some)
 		return true;
+	/* The cause may have gone by the time of the request. */
+	if (error != 0)
+		text_colored(stdout, COLOR_WARNING, "the check has failed: %s",
+		    cl_show_end(sh->cl)[0] != '\0' ? cl_show_end(sh->cl) :
+						     strerror(error));
 	printf("Type yes to go on: ");
-	fflush(stdout);
-	if (!interrupt_or_line(answer, sizeof(answer)))
-		return false;
-	answer[strcspn(answer, "\r\n")] = '\0';
-	return strcmp(answer, "yes") == 0;
+	return interrupt_or_line(answer, sizeof(answer)) &&
+	    strcmp(answer, "yes") == 0;
 }
 
 int
@@ -91,8 +91,13 @@ cmd_config(struct shell *sh, const struct command *cmd)
 		return shell_error(sh, EX_FAILED, "E_MEMORY", "out of memory");
 	error = cl_show(sh->cl, cmd->what, cmd->arg, table_row, t);
 	if (error != 0) {
+		sh->changes = table_rows(t) > 0 ? t : NULL;
+		if (sh->changes != NULL && !sh->json)
+			shell_table(sh, cmd->what, t);
+		error = shell_cl_error(sh, error, cl_show_end(sh->cl));
+		sh->changes = NULL;
 		table_free(t);
-		return shell_cl_error(sh, error, cl_show_end(sh->cl));
+		return error;
 	}
 	if (cmd_is(cmd, "config-check"))
 		warnings = config_read_warnings(sh);

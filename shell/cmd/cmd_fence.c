@@ -7,6 +7,7 @@
 
 #include <errno.h>
 
+#include "base/spelling.h"
 #include "shell/ui/shell.h"
 
 #define TEST_MS 120000 /* the daemon times out earlier */
@@ -136,6 +137,8 @@ cmd_fence_history(struct shell *sh, const struct command *cmd)
 struct wanted {
 	const char *name;
 	bool found;
+	unsigned edits; /* from name to near */
+	char near[64];
 };
 
 static bool
@@ -144,7 +147,42 @@ is_wanted(void *arg, const struct cl_field *f, unsigned n)
 	struct wanted *w = arg;
 
 	w->found |= strcmp(field_str(f, n, "node"), w->name) == 0;
+	if (spelling_closer(w->name, field_str(f, n, "node"), &w->edits))
+		strlcpy(w->near, field_str(f, n, "node"), sizeof(w->near));
 	return true;
+}
+
+/* Only the daemon can judge an id, since a removed node may have no row. */
+int
+cmd_check_node(struct shell *sh, const struct command *cmd)
+{
+	struct wanted w = { cmd->arg, .edits = spelling_limit(cmd->arg) };
+	bool fence = cmd_is(cmd, "fence");
+	struct choices c = { .n = 0 };
+
+	if ((!fence && !cmd_is(cmd, "fence-confirm") &&
+		!cmd_is(cmd, "node-leave")) ||
+	    w.name[strspn(w.name, "0123456789")] == '\0' ||
+	    shell_show(sh, "nodes", "", is_wanted, &w) != 0)
+		return EX_DONE;
+	/* These include removed nodes.  An earlier daemon lacks the query. */
+	(void)shell_show(sh, "known-nodes", "", is_wanted, &w);
+	if (w.found)
+		return EX_DONE;
+	if (fence)
+		grammar_next((char *[]){ (char[]){ "fence" } }, 1, &c);
+	for (const struct token *t = c.t; t < c.t + c.n; t++)
+		if (t->type == T_WORD &&
+		    spelling_closer(w.name, t->word, &w.edits))
+			strlcpy(w.near, t->word, sizeof(w.near));
+	if (w.near[0] != '\0')
+		return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
+		    "no node \"%s\" is configured; did you mean \"%s\"?",
+		    w.name, w.near);
+	return shell_error(sh, EX_NO_OBJECT, "E_NO_OBJECT",
+	    "no node \"%s\" is configured; %ssee: %s", w.name,
+	    fence ? "for the state of the fences, " : "",
+	    fence ? "fence" : "nodes");
 }
 
 /*

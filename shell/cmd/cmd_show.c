@@ -4,7 +4,6 @@
 /* The commands that only look. */
 
 #include <errno.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "shell/ui/shell.h"
@@ -458,7 +457,6 @@ print_events(struct shell *sh, const struct command *cmd, unsigned limit,
 int
 cmd_events(struct shell *sh, const struct command *cmd)
 {
-	struct timespec pause = { .tv_nsec = 200000000 };
 	uint64_t last = 0;
 	int ex;
 
@@ -466,10 +464,8 @@ cmd_events(struct shell *sh, const struct command *cmd)
 	if (!cmd->follow || ex != EX_DONE)
 		return ex;
 	interrupt_catch();
-	while (ex == EX_DONE && !interrupt_seen()) {
-		nanosleep(&pause, NULL);
+	while (ex == EX_DONE && !interrupt_seen() && pipeline_pause(200))
 		ex = print_events(sh, cmd, 0, &last);
-	}
 	interrupt_leave();
 	return ex;
 }

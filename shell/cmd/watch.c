@@ -114,7 +114,6 @@ show_command_once(struct shell *sh, const struct command *cmd, bool first)
 int
 cmd_watch(struct shell *sh, const struct command *cmd)
 {
-	struct timespec pause = { .tv_sec = cmd->every };
 	FILE *out = sh->out;
 	bool first = true;
 
@@ -123,8 +122,9 @@ cmd_watch(struct shell *sh, const struct command *cmd)
 	sh->in_place = true;
 	while (!interrupt_seen() && show_command_once(sh, cmd, first)) {
 		first = false;
-		if (!interrupt_seen())
-			(void)nanosleep(&pause, NULL);
+		if (!interrupt_seen() &&
+		    !pipeline_pause((int)cmd->every * 1000))
+			break;
 	}
 	sh->in_place = false;
 	interrupt_leave();

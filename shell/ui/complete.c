@@ -19,11 +19,12 @@ static struct {
 	char *words[MATCHES_MAX]; /* readline frees them */
 } state;
 
+/* Programs choose some names, and those must not add a command to the line. */
 static void
 keep(void *arg, const char *word)
 {
 	(void)arg;
-	if (state.n < MATCHES_MAX)
+	if (state.n < MATCHES_MAX && strpbrk(word, " ;|") == NULL)
 		state.words[state.n++] = strdup(word);
 }
 
@@ -36,12 +37,32 @@ generate(const char *text, int again)
 	return state.at == state.n ? NULL : state.words[state.at++];
 }
 
+/* Is the cursor in a pipeline or a comment? */
+static bool
+is_in_text(void)
+{
+	bool at_start = true;
+
+	for (const char *p = rl_line_buffer; p < rl_line_buffer + rl_point;
+	     p++) {
+		if (*p == '|' || (*p == '#' && at_start))
+			return true;
+		at_start = *p == ';' || (at_start && *p == ' ');
+	}
+	return false;
+}
+
 static char **
 complete(const char *text, int start, int end)
 {
 	struct choices next;
 
 	(void)end;
+	if (is_in_text())
+		return NULL;
+	shell_check_connection(state.sh);
+	if (state.sh->cl == NULL && shell_connect(state.sh) == EX_DONE)
+		shell_refresh(state.sh);
 	candidates_at(rl_line_buffer, (size_t)start, &next);
 	state.n = 0;
 	/* Else readline goes on with the names of files. */
@@ -54,15 +75,18 @@ static int
 explain(int count, int key)
 {
 	struct choices next;
-	int end = rl_point;
+	int start = rl_point;
+	char begin[64];
 
-	(void)count;
-	(void)key;
-	while (end > 0 && rl_line_buffer[end - 1] != ' ')
-		end--;
-	candidates_at(rl_line_buffer, (size_t)end, &next);
+	if (is_in_text())
+		return rl_insert(count, key);
+	while (start > 0 && strchr(" \t;", rl_line_buffer[start - 1]) == NULL)
+		start--;
+	snprintf(begin, sizeof(begin), "%.*s", rl_point - start,
+	    rl_line_buffer + start);
+	candidates_at(rl_line_buffer, (size_t)start, &next);
 	putchar('\n');
-	help_print_choices(stdout, &next);
+	help_print_choices(stdout, &next, begin);
 	rl_on_new_line();
 	return 0;
 }

@@ -2,17 +2,17 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The interactive shell: prompt, history and pager.  ^C cancels the current
- * line or command, never the shell.
+ * The interactive shell: prompt and history.  ^C cancels the current line or
+ * command, never the shell.
  */
 
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <readline/history.h>
@@ -22,7 +22,7 @@
 
 #define HISTORY_MAX 1000
 
-static volatile sig_atomic_t interrupted, resized;
+static volatile sig_atomic_t interrupted, resized, suspended, continued;
 /* The shell whose command is running; ^C interrupts its request. */
 static const struct shell *volatile at_work;
 static struct sigaction before;
@@ -36,7 +36,7 @@ on_interrupt(int sig)
 	interrupted = 1;
 	if (at_work != NULL) {
 		/* Start a new line after the "^C". */
-		(void)!write(STDOUT_FILENO, "\n", 1);
+		(void)!write(STDERR_FILENO, "\n", 1);
 		if (at_work->cl != NULL)
 			cl_interrupt(at_work->cl);
 	}
@@ -44,10 +44,11 @@ on_interrupt(int sig)
 }
 
 static void
-on_resize(int sig)
+on_terminal_signal(int sig)
 {
-	(void)sig;
-	resized = 1;
+	resized |= sig == SIGWINCH;
+	suspended |= sig == SIGTSTP;
+	continued |= sig == SIGCONT;
 }
 
 void
@@ -71,62 +72,31 @@ interrupt_seen(void)
 	return interrupted != 0;
 }
 
-/* Output that is longer than the screen goes through the pager. */
-static void
-show_output(const char *text, size_t len)
-{
-	const char *pager = getenv("PAGER");
-	struct winsize ws;
-	size_t i, lines = 0;
-
-	if (pager == NULL || *pager == '\0')
-		pager = "less -FRX";
-	for (i = 0; i < len; i++)
-		lines += text[i] == '\n';
-	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &ws) == -1 || ws.ws_row == 0 ||
-	    lines < ws.ws_row || !pager_show(pager, text, len))
-		fwrite(text, 1, len, stdout);
-}
-
-static int
-run_paged(struct shell *sh, const char *line)
-{
-	char *text = NULL;
-	size_t len = 0;
-	int ex;
-
-	/* Followed output must reach the terminal at once. */
-	if (strstr(line, "--follow") != NULL || !isatty(STDOUT_FILENO))
-		return shell_run(sh, line);
-	sh->out = open_memstream(&text, &len);
-	if (sh->out == NULL) {
-		sh->out = stdout;
-		return shell_run(sh, line);
-	}
-	ex = shell_run(sh, line);
-	fclose(sh->out);
-	sh->out = stdout;
-	show_output(text, len);
-	free(text);
-	return ex;
-}
-
+/* It reads single bytes, so that it takes the whole line and nothing more. */
 bool
 interrupt_or_line(char *line, size_t size)
 {
 	struct pollfd pfd = { .fd = STDIN_FILENO, .events = POLLIN };
 	sigset_t ours, theirs;
-	bool came = false;
+	size_t len = 0;
+	char c = '\0';
 
+	fflush(stdout);
 	/* SIGINT may arrive before we wait. */
 	sigemptyset(&ours);
 	sigaddset(&ours, SIGINT);
 	(void)sigprocmask(SIG_BLOCK, &ours, &theirs);
-	while (!came && !interrupted)
-		came = ppoll(&pfd, 1, NULL, &theirs) > 0;
-	came = came && fgets(line, (int)size, stdin) != NULL;
+	while (c != '\n' && !interrupted) {
+		if (ppoll(&pfd, 1, NULL, &theirs) <= 0)
+			continue;
+		if (read(STDIN_FILENO, &c, 1) != 1)
+			break;
+		if (c != '\n' && c != '\r' && len + 1 < size)
+			line[len++] = c;
+	}
+	line[len] = '\0';
 	(void)sigprocmask(SIG_SETMASK, &theirs, NULL);
-	return came;
+	return c == '\n';
 }
 
 static int
@@ -136,7 +106,7 @@ run_line(struct shell *sh, const char *line)
 
 	interrupted = 0;
 	at_work = sh;
-	ex = run_paged(sh, line);
+	ex = shell_run(sh, line);
 	at_work = NULL;
 	/* ^C or ^D may have been the answer to a question. */
 	clearerr(stdin);
@@ -216,6 +186,38 @@ on_line(char *line)
 	typed.done = true;
 }
 
+static void
+catch_stops(void (*handler)(int))
+{
+	(void)signal(SIGTSTP, handler);
+	(void)signal(SIGCONT, handler);
+}
+
+/* Another shell has the terminal during a stop, and may leave it in any mode. */
+static void
+redraw_after_stop(void)
+{
+	sigset_t stops;
+
+	sigemptyset(&stops);
+	sigaddset(&stops, SIGTSTP);
+	sigaddset(&stops, SIGCONT);
+	catch_stops(SIG_DFL);
+	(void)sigprocmask(SIG_UNBLOCK, &stops, NULL);
+	fputs(suspended ? "^Z\n" : "", stdout);
+	rl_deprep_terminal();
+	if (suspended)
+		(void)raise(SIGTSTP);
+	/* In the background, this stops the shell again until "fg". */
+	(void)tcdrain(STDIN_FILENO);
+	rl_prep_terminal(1);
+	(void)sigprocmask(SIG_BLOCK, &stops, NULL);
+	catch_stops(on_terminal_signal);
+	suspended = continued = 0;
+	putchar('\r');
+	rl_forced_update_display();
+}
+
 /* Reads a line; returns "" after ^C, and NULL at end of file. */
 static char *
 ask_line(const char *text)
@@ -227,9 +229,12 @@ ask_line(const char *text)
 	sigemptyset(&ours);
 	sigaddset(&ours, SIGINT);
 	sigaddset(&ours, SIGWINCH);
+	sigaddset(&ours, SIGTSTP);
+	sigaddset(&ours, SIGCONT);
 	(void)sigprocmask(SIG_BLOCK, &ours, &theirs);
 	interrupted = 0;
 	typed.done = false;
+	catch_stops(on_terminal_signal);
 	rl_callback_handler_install(text, on_line);
 	while (!typed.done) {
 		if (ppoll(&pfd, 1, NULL, &theirs) > 0)
@@ -239,11 +244,14 @@ ask_line(const char *text)
 			rl_callback_sigcleanup();
 			rl_free_line_state();
 			on_line(strdup(""));
-		} else if (resized) {
+		} else if (suspended || continued)
+			redraw_after_stop();
+		else if (resized) {
 			resized = 0;
 			rl_resize_terminal();
 		}
 	}
+	catch_stops(SIG_DFL);
 	(void)sigprocmask(SIG_SETMASK, &theirs, NULL);
 	return typed.line;
 }
@@ -251,7 +259,7 @@ ask_line(const char *text)
 int
 shell_interact(struct shell *sh)
 {
-	struct sigaction sa = { .sa_handler = on_resize };
+	struct sigaction sa = { .sa_handler = on_terminal_signal };
 	char history[512], text[128], *line;
 	int ex = EX_DONE;
 

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* An answer that is longer than the screen is read in another program. */
+/* Gives an answer to another program: the pager, or a pipeline of the prompt. */
 
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <unistd.h>
@@ -45,6 +47,7 @@ start(char *const words[], pid_t *pid, FILE **in)
 	close(fds[0]);
 	if (error != 0)
 		fclose(*in);
+	errno = error;
 	return error == 0;
 }
 
@@ -76,4 +79,68 @@ pager_show(const char *command, const char *text, size_t len)
 	sigaction(SIGINT, &old_int, NULL);
 	free(copy);
 	return started;
+}
+
+void
+pager_print(const char *text, size_t len)
+{
+	const char *pager = getenv("PAGER");
+	struct winsize ws;
+	size_t i, lines = 0;
+
+	if (pager == NULL || *pager == '\0')
+		pager = "less -FRX";
+	for (i = 0; i < len; i++)
+		lines += text[i] == '\n';
+	fflush(stdout);
+	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &ws) == -1 || ws.ws_row == 0 ||
+	    lines < ws.ws_row || !pager_show(pager, text, len))
+		fwrite(text, 1, len, stdout);
+}
+
+/* The descriptor changes, so that the answer has the format of any pipe. */
+bool
+pipeline_open(struct pipeline *p, const char *line)
+{
+	char *words[] = { (char[]){ "/bin/sh" }, (char[]){ "-c" },
+		(char[]){ "--" }, (char *)(uintptr_t)line, NULL };
+	FILE *in;
+
+	fflush(stdout);
+	p->terminal = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+	if (p->terminal == -1)
+		return false;
+	if (!start(words, &p->pid, &in)) {
+		close(p->terminal);
+		return false;
+	}
+	p->on_pipe = signal(SIGPIPE, SIG_IGN);
+	(void)dup2(fileno(in), STDOUT_FILENO);
+	fclose(in);
+	color_init();
+	return true;
+}
+
+bool
+pipeline_close(const struct pipeline *p)
+{
+	int status = 0;
+
+	fflush(stdout);
+	clearerr(stdout);
+	(void)dup2(p->terminal, STDOUT_FILENO);
+	close(p->terminal);
+	color_init();
+	(void)signal(SIGPIPE, p->on_pipe);
+	while (waitpid(p->pid, &status, 0) == -1 && errno == EINTR)
+		continue;
+	return status == 0;
+}
+
+bool
+pipeline_pause(int ms)
+{
+	struct pollfd out = { .fd = STDOUT_FILENO };
+
+	return poll(&out, 1, ms) != 1;
 }

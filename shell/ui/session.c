@@ -22,9 +22,15 @@ shell_error(struct shell *sh, int ex, const char *code, const char *fmt, ...)
 		json_string(sh->out, code);
 		fputs(",\"message\":", sh->out);
 		json_string(sh->out, text);
-		fprintf(sh->out, ",\"exit\":%d}}\n", ex);
-		fflush(sh->out);
-	} else
+		fprintf(sh->out, ",\"exit\":%d", ex);
+		if (sh->changes != NULL) {
+			fputs(",\"changes\":", sh->out);
+			json_rows(sh->out, sh->changes);
+		}
+		fputs("}}\n", sh->out);
+	}
+	fflush(sh->out);
+	if (!sh->json || sh->warns)
 		text_line(sh->in_place ? sh->out : stderr, "clustershell: %s",
 		    text);
 	return ex;
@@ -38,6 +44,13 @@ shell_disconnect(struct shell *sh)
 
 	sh->cl = NULL;
 	cl_close(cl);
+}
+
+void
+shell_check_connection(struct shell *sh)
+{
+	if (sh->cl != NULL && cl_dispatch(sh->cl) != 0)
+		shell_disconnect(sh);
 }
 
 int

@@ -6,6 +6,8 @@
 #ifndef SHELL_H
 #define SHELL_H
 
+#include <sys/types.h>
+
 #include <stdio.h>
 
 #include "ipc/down_note.h"
@@ -21,6 +23,7 @@ enum {
 };
 
 struct command;
+struct table;
 
 struct shell {
 	struct cl	*cl;		/* NULL: not connected */
@@ -38,6 +41,7 @@ struct shell {
 	char		 at[64];	/* the node that is asked; "": this one */
 	bool		 quit;
 	FILE		*out;
+	const struct table *changes;	/* of a refused check, for its JSON error */
 	/* For the prompt and for completion; refreshed by shell_refresh(). */
 	char		 node[33];
 	uint64_t	 epoch, up, total;
@@ -52,6 +56,8 @@ struct shell {
 /* session.c: connects unless connected; EX_DONE or EX_NO_DAEMON. */
 int	 shell_connect(struct shell *);
 void	 shell_disconnect(struct shell *);
+/* Drops a connection that the daemon has closed, so that the next use reconnects. */
+void	 shell_check_connection(struct shell *);
 void	 shell_refresh(struct shell *);
 /* Says an error as text on stderr, or as a JSON object; returns exit. */
 int	 shell_error(struct shell *, int exit, const char *code,
@@ -78,7 +84,8 @@ int	 cmd_quit(struct shell *, const struct command *);
 /* help.c: all commands, or the forms of one. */
 int	 cmd_help(struct shell *, const struct command *);
 struct choices;
-void	 help_print_choices(FILE *, const struct choices *);
+/* For "?": the rows whose next word may begin like this. */
+void	 help_print_choices(FILE *, const struct choices *, const char *begin);
 
 /* interact.c: asks for one command after the other; the last one's exit code. */
 int	 shell_interact(struct shell *);
@@ -86,7 +93,7 @@ int	 shell_interact(struct shell *);
 void	 interrupt_catch(void);
 void	 interrupt_leave(void);
 bool	 interrupt_seen(void);
-/* What is typed at the terminal; false: ^C, or the end. */
+/* A line from the terminal, without its newline; false: ^C, or the end. */
 bool	 interrupt_or_line(char *line, size_t size);
 
 enum form_flag {
@@ -126,6 +133,7 @@ struct command {
 	bool		 cold;		/* --cold */
 	bool		 option;	/* any other optional flag */
 	bool		 follow;	/* that flag is --follow */
+	bool		 wide;		/* the last word is --wide */
 	char *const	*words;		/* for OWN_WORDS */
 	unsigned	 nwords;
 	unsigned	 every;		/* seconds: watched; 0: done once */
@@ -204,6 +212,19 @@ void	 complete_init(struct shell *);
  * it could not be started, and has shown nothing.
  */
 bool	 pager_show(const char *command, const char *text, size_t len);
+/* Prints the text, through $PAGER if it is longer than the screen. */
+void	 pager_print(const char *text, size_t len);
+struct pipeline {
+	pid_t	 pid;
+	int	 terminal;	/* the earlier standard output */
+	void	(*on_pipe)(int);
+};
+/* Sends the standard output to a line of sh(1); false with errno. */
+bool	 pipeline_open(struct pipeline *, const char *line);
+/* Waits for that line to end; true if it has succeeded. */
+bool	 pipeline_close(const struct pipeline *);
+/* Sleeps until a signal or the timeout; false if the output has lost its reader. */
+bool	 pipeline_pause(int ms);
 
 /* cmd_remote.c: a question to clusterd, or through it to the node of sh->at. */
 int	 shell_show(struct shell *, const char *what, const char *arg,
@@ -214,7 +235,6 @@ int	 cmd_watch(struct shell *, const struct command *);
 /* The lines that `watch` has for an answer; 0: it cannot move the cursor. */
 unsigned watch_lines(void);
 
-struct table;
 /* cmd_show.c, cmd_act.c, cmd_config.c, cmd_fence.c: exit codes. */
 int	 cmd_show(struct shell *, const struct command *);
 /* Asks the daemon; *t is the answer, also when it is empty. */
@@ -245,6 +265,8 @@ bool	 config_agreed(struct shell *, const struct command *);
 int	 cmd_export_corosync(struct shell *, const struct command *);
 int	 cmd_import(struct shell *, const struct command *);
 int	 cmd_new(struct shell *, const struct command *);
+/* Reports a name that is no node, before a question about it; an exit code. */
+int	 cmd_check_node(struct shell *, const struct command *);
 /* Is it `fence NODE` with a node that has the name of a later word? */
 bool	 cmd_names_node(struct shell *, char *const *words, unsigned n,
 	    struct command *);

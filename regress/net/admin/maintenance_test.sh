@@ -10,6 +10,8 @@ SRC=@SRC@
 O=@O@
 # shellcheck source=regress/rig/net/labs.sh
 . "$SRC/regress/rig/net/labs.sh"
+# shellcheck source=regress/rig/net/terminal.sh
+. "$SRC/regress/rig/net/terminal.sh"
 
 # three LAB: starts three nodes with automatic mounts and a power switch.
 three() {
@@ -161,6 +163,16 @@ stop_body() {
 	three stopall
 	atf_check -s exit:107 -e match:'needs --yes' "$L" sh alpha -- "$CS" -c 'cluster stop'
 	mapper gamma table
+	# At the prompt, the programs are listed before the question.
+	EXIT_STATUS=107 at_terminal 80x24 "$L" sh alpha -- "$CS" <<-'EOF'
+	see Q> 
+	enter cluster stop
+	see map?per
+	see Type stop to go on
+	enter no
+	see Q> 
+	type ^D
+	EOF
 	# The resource group goes to alpha, and gamma's mount is the last one by far.
 	atf_check "$L" sh alpha -- sh -c 'echo other >/srv/data/other'
 	pid=$(cs gamma fs --json | jq '.data[0].pid')

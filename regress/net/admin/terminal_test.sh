@@ -7,19 +7,7 @@
 SRC=@SRC@
 O=@O@
 . $SRC/regress/rig/net/daemons.sh
-
-# session [COLUMNS]: runs node 1's shell at a terminal; steps come from stdin.
-session() {
-	at_terminal "${1:-100}" $O/bin/clustershell -s r1/control.sock
-}
-
-# at_terminal COLUMNS PROGRAM [ARG...]: the same with any program.
-at_terminal() {
-	HOME=$PWD/home PAGER=cat TERM=${TERMINAL:-dumb} \
-	    python3 $SRC/regress/rig/net/terminal.py "$@" >screen 2>&1
-	rc=$?
-	[ $rc = 0 ] || { cat screen; atf_fail "the session ended with $rc"; }
-}
+. $SRC/regress/rig/net/terminal.sh
 
 atf_test_case keys cleanup
 keys_head() {

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 
-"""Drives a program on a pseudo-terminal, for terminal_test.sh.
+"""Drives a program on a pseudo-terminal, for terminal.sh.
 
-terminal.py COLUMNS PROGRAM [ARG...] <session
+terminal.py COLUMNS[xROWS] PROGRAM [ARG...] <session
     Each line of the session is one step:
     see TEXT    waits until the program has printed it, after what was seen last
     type TEXT   types it; ^C, ^D, ^I, ^U and ^Z in it are the keys
     enter TEXT  the same, then Enter, and waits until the program has taken the line
     run COMMAND runs a command of the shell beside it
+    mode MODE   waits until the terminal is "raw", as for readline, or "cooked"
+    hangup      closes the terminal
     not TEXT    what was printed since the last step of see does not have it
 Prints all that the program printed, and ends with its exit status, or with 99 and
 the step that failed.
@@ -30,11 +32,12 @@ TIMEOUT = 30.0
 class Terminal:
     """A program at a terminal, and what it has printed."""
 
-    def __init__(self, columns: int, argv: list[str]) -> None:
+    def __init__(self, size: str, argv: list[str]) -> None:
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
-            size = struct.pack("HHHH", 60, columns, 0, 0)
-            fcntl.ioctl(0, termios.TIOCSWINSZ, size)
+            columns, _, rows = size.partition("x")
+            window = struct.pack("HHHH", int(rows or 60), int(columns), 0, 0)
+            fcntl.ioctl(0, termios.TIOCSWINSZ, window)
             os.execvp(argv[0], argv)
         self.text = ""
         self.seen = 0
@@ -71,11 +74,29 @@ class Terminal:
         os.write(self.fd, text.encode())
         return True
 
+    def await_mode(self, mode: str) -> bool:
+        """Waits until the terminal passes single keys, or whole lines."""
+        end = time.monotonic() + TIMEOUT
+        while bool(termios.tcgetattr(self.fd)[3] & termios.ICANON) != (mode == "cooked"):
+            if time.monotonic() > end or not self.read(0.02):
+                return False
+        return True
+
+    def hang_up(self) -> bool:
+        """Closes the terminal, as a lost connection does."""
+        os.close(self.fd)
+        self.fd = os.open(os.devnull, os.O_RDONLY)
+        return True
+
     def step(self, line: str) -> bool:
         """Does one line of the session."""
         what, _, text = line.partition(" ")
         if what == "see":
             return self.see(text)
+        if what == "mode":
+            return self.await_mode(text)
+        if what == "hangup":
+            return self.hang_up()
         if what == "not":
             return text not in self.text[self.seen :]
         if what == "run":
@@ -95,7 +116,7 @@ class Terminal:
 
 def main() -> int:
     """Runs the session."""
-    terminal = Terminal(int(sys.argv[1]), sys.argv[2:])
+    terminal = Terminal(sys.argv[1], sys.argv[2:])
     for line in sys.stdin.read().splitlines():
         if not terminal.step(line):
             print(terminal.text)
@@ -103,7 +124,7 @@ def main() -> int:
             return 99
     status = terminal.end()
     print(terminal.text)
-    return status
+    return status if status >= 0 else 128 - status
 
 
 if __name__ == "__main__":
