@@ -3,7 +3,7 @@ SHELL_SRCS := $(call sources,shell shell/*) clusterd/config/foreign.c $(CONF_SRC
 	$(addprefix clusterd/,ipc/down_note.c base/log.c process/command.c process/metadata.c process/proc.c host/procfs.c process/run_reaper.c \
 	host/all_mounts.c host/disk_queue.c host/disk_stack.c base/file.c volumes/cover.c \
 	volumes/volume_loops.c volumes/volume_users.c \
-	config/conf_diff.c host/machine.c host/sockets.c host/tipc_bearers.c reload/link_host.c selffence/watchdog.c)
+	config/conf_diff.c reload/reload.c host/machine.c host/sockets.c host/tipc_bearers.c reload/link_host.c selffence/watchdog.c)
 $(call prog,bin/clustershell,$(SHELL_SRCS),$(O)/clusterd/libclusterd.a $(O)/clusterd/libcore.a -lreadline -lexpat -lyaml -lsodium)
 INSTALL_BIN += $(O)/bin/clustershell
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "small_file.h"
 
 int
 file_write_all(int fd, const void *data, size_t len, off_t off)
@@ -100,10 +101,31 @@ copy_xattrs(const char *path, int fd)
 	return rc;
 }
 
+/* The text that a file must still have, to be replaced. */
+struct expected {
+	const void *data;
+	size_t len;
+};
+
+static int
+check_expected(const char *path, const struct expected *old)
+{
+	char *text = malloc(old->len + 1);
+	ssize_t n =
+	    text == NULL ? -1 : small_file_read(path, 0, text, old->len + 1);
+	int error = n == -1 ? errno : ESTALE;
+	bool same = n != -1 && (size_t)n == old->len &&
+	    memcmp(text, old->data, old->len) == 0;
+
+	freezero(text, old->len + 1);
+	errno = error;
+	return same ? 0 : -1;
+}
+
 /* The new file is complete, under its final name, and so on the disk. */
 static int
 replace(const char *path, const char *next, const struct stat *like,
-    const void *data, size_t len)
+    const struct expected *old, const void *data, size_t len)
 {
 	int fd, saved;
 
@@ -117,7 +139,8 @@ replace(const char *path, const char *next, const struct stat *like,
 		(fchown(fd, like->st_uid, like->st_gid) == 0 &&
 		    copy_xattrs(path, fd) == 0 &&
 		    fchmod(fd, like->st_mode & 07777) == 0)) &&
-	    fsync(fd) == 0 && rename(next, path) == 0) {
+	    fsync(fd) == 0 && (old == NULL || check_expected(path, old) == 0) &&
+	    rename(next, path) == 0) {
 		close(fd);
 		return file_sync_entry(path);
 	}
@@ -128,40 +151,58 @@ replace(const char *path, const char *next, const struct stat *like,
 	return -1;
 }
 
+/* A writer that expects a text has rivals, and needs a name of its own. */
 static int
-beside(const char *path, const struct stat *like, const void *data, size_t len)
+beside(const char *path, const struct stat *like, const struct expected *old,
+    const void *data, size_t len)
 {
 	char next[PATH_MAX];
 	int n;
 
-	n = snprintf(next, sizeof(next), "%s.new", path);
+	n = old == NULL ?
+	    snprintf(next, sizeof(next), "%s.new", path) :
+	    snprintf(next, sizeof(next), "%s.new%d", path, (int)getpid());
 	if (n < 0 || (size_t)n >= sizeof(next)) {
 		errno = ENAMETOOLONG;
 		return -1;
 	}
-	return replace(path, next, like, data, len);
+	return replace(path, next, like, old, data, len);
 }
 
 int
 file_replace(const char *path, const void *data, size_t len)
 {
-	return beside(path, NULL, data, len);
+	return beside(path, NULL, NULL, data, len);
 }
 
-int
-file_replace_like(const char *path, const void *data, size_t len)
+static int
+replace_like(const char *path, const struct expected *old, const void *data,
+    size_t len)
 {
 	char *real = realpath(path, NULL);
 	struct stat st;
 	int rc, saved;
 
-	if (real == NULL && errno == ENOENT)
+	if (real == NULL && errno == ENOENT && old == NULL)
 		return file_replace(path, data, len);
 	rc = real == NULL ? -1 : stat(real, &st);
 	if (rc == 0)
-		rc = beside(real, &st, data, len);
+		rc = beside(real, &st, old, data, len);
 	saved = errno;
 	free(real);
 	errno = saved;
 	return rc;
+}
+
+int
+file_replace_like(const char *path, const void *data, size_t len)
+{
+	return replace_like(path, NULL, data, len);
+}
+
+int
+file_replace_unchanged(const char *path, const void *old, size_t oldlen,
+    const void *data, size_t len)
+{
+	return replace_like(path, &(struct expected){ old, oldlen }, data, len);
 }

@@ -24,5 +24,8 @@ int	 file_replace(const char *path, const void *, size_t len);
 /* The same with the mode and the owner of the one that is there; where path is a link,
    the file that it leads to. */
 int	 file_replace_like(const char *path, const void *, size_t len);
+/* The same, but fails with ESTALE unless the file has the text old just before the rename. */
+int	 file_replace_unchanged(const char *path, const void *old, size_t oldlen,
+	    const void *, size_t len);
 
 #endif /* FILE_H */

@@ -11,6 +11,7 @@
 #include "ipc/proto.h"
 #include "config/conf_diff.h"
 #include "config/conf_confirm.h"
+#include "config/conf_withhold.h"
 #include "core/common/cell.h"
 #include "core/common/event.h"
 #include "reload.h"
@@ -564,6 +565,52 @@ send_history(const struct conf_cmd *r, const struct word_reload *w)
 	send_result(r, w, true, text);
 }
 
+static bool
+send_normal_form(struct answer *a, struct conf *c)
+{
+	char piece[ROW_TEXT_MAX + 1];
+	const struct cell row[] = { { "text", STR(piece) } };
+	struct wbuf w;
+	bool ok;
+
+	wbuf_init(&w, (size_t)ROWS_MAX * ROW_TEXT_MAX);
+	conf_withhold(c, NULL, NULL);
+	conf_print(c, &w);
+	ok = !w.err;
+	for (size_t at = 0; ok && at < w.len; at += ROW_TEXT_MAX) {
+		snprintf(piece, sizeof(piece), "%.*s",
+		    (int)MIN(w.len - at, (size_t)ROW_TEXT_MAX), w.data + at);
+		send_row(a, row, NITEMS(row));
+	}
+	wbuf_free(&w);
+	return ok;
+}
+
+/* The argument is a revision, or "" for the active text. */
+static void
+show_conf(const struct conf_cmd *r, const struct word_reload *w)
+{
+	const unsigned number = (unsigned)strtonum(w->arg, 1, INT32_MAX, NULL);
+	char why[512] = "no memory to print the configuration", name[80];
+	struct reload_file f = { .text = NULL };
+	struct answer a = { .r = r, .w = w };
+	bool ok;
+
+	if (number != 0)
+		(void)load_revision(r, number, &f, name, sizeof(name), why,
+		    sizeof(why));
+	else {
+		/* Without quorum, a reload changes that part and not the text. */
+		if ((f.conf = conf_rollback_plain(r->set)) != NULL)
+			conf_take_quorum(f.conf, r->set->conf);
+		snprintf(name, sizeof(name), "the configuration in force%s",
+		    is_on_trial(r) ? " on trial" : "");
+	}
+	ok = f.conf != NULL && send_normal_form(&a, f.conf);
+	send_result(r, w, ok, ok ? name : why);
+	reload_forget(&f);
+}
+
 /* Changes. */
 
 /* A node that was absent may lack the revision before the trial. */
@@ -644,7 +691,8 @@ change_conf(struct conf_cmd *r, const struct word_reload *w,
 	how = reload_judge(name, s->conf, f->conf, w->how, text, sizeof(text));
 	if (how != RELOAD_REFUSED && (w->how & RELOAD_TOGETHER) != 0 &&
 	    (!same || r->alone)) {
-		propose_for(r, w, f, true, false);
+		propose_for(r, w, f, true,
+		    !r->alone && strcmp(w->what, "reload-edited") == 0);
 		return;
 	}
 	if (how != RELOAD_REFUSED && write &&
@@ -724,6 +772,40 @@ begin_trial(struct conf_cmd *r, const struct word_reload *w)
 	reload_forget(&f);
 }
 
+/*
+ * config_edit.2: reloads only the text that the shell has written, and only
+ * after the revision that it has compared.  The argument is "REVISION SUM TIME";
+ * without a time there is no trial.
+ */
+static void
+reload_edited(struct conf_cmd *r, const struct word_reload *w)
+{
+	const struct revision_file *last = revisions_last(&r->kept);
+	struct reload_file f = { .text = NULL };
+	struct word_reload rest = *w;
+	char expected[32], text[512];
+	size_t len;
+
+	(void)reload_load(r->set->conffile, &f, text, sizeof(text));
+	len = (size_t)snprintf(expected, sizeof(expected), "%u %u ",
+	    last == NULL ? 0 : last->number, reload_sum(f.text, f.len));
+	reload_forget(&f);
+	if (conf_prepare_writes(r->prepare) ||
+	    strncmp(w->arg, expected, len) != 0) {
+		snprintf(text, sizeof(text),
+		    "nothing was changed, because another change came first, or "
+		    "the edit was not of %s",
+		    r->set->conffile);
+		send_result(r, w, false, text);
+		return;
+	}
+	strlcpy(rest.arg, w->arg + len, sizeof(rest.arg));
+	if (rest.arg[0] != '\0')
+		begin_trial(r, &rest);
+	else
+		reload_conf(r, &rest);
+}
+
 static void
 confirm_trial(struct conf_cmd *r, const struct word_reload *w)
 {
@@ -776,6 +858,7 @@ conf_cmd_message(struct conf_cmd *r, const struct msg *m)
 		{ "config-check", check_file },
 		{ "config-diff", diff_revisions },
 		{ "config-history", send_history },
+		{ "config-show", show_conf },
 	};
 	struct word_reload w;
 	unsigned i;
@@ -798,6 +881,8 @@ conf_cmd_message(struct conf_cmd *r, const struct msg *m)
 		restore_revision(r, &w);
 	else if (strcmp(w.what, "reload-confirm") == 0)
 		begin_trial(r, &w);
+	else if (strcmp(w.what, "reload-edited") == 0)
+		reload_edited(r, &w);
 	else if (strcmp(w.what, "config-confirm") == 0)
 		confirm_trial(r, &w);
 	else

@@ -134,6 +134,17 @@ reload_renumbers(const struct conf *old, const struct conf *now, char *why,
 	return false;
 }
 
+unsigned
+reload_sum(const char *text, size_t len)
+{
+	uint8_t id[TRIAL_ID];
+	unsigned sum;
+
+	trial_id(id, text, len);
+	memcpy(&sum, id, sizeof(sum));
+	return sum;
+}
+
 const char *
 reload_cost_text(enum reload_cost cost)
 {

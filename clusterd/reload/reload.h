@@ -27,6 +27,8 @@ struct reload_file {
 bool	 reload_load(const char *path, struct reload_file *, char *why,
     size_t size);
 void	 reload_forget(struct reload_file *);
+/* Identifies a text in "reload-edited", against accidents only. */
+unsigned reload_sum(const char *text, size_t len);
 /* May this be in force behind that?  how: RELOAD_* of event.h.  text is for people. */
 enum reload reload_judge(const char *path, const struct conf *old,
     const struct conf *now, unsigned how, char *text, size_t size);

@@ -55,6 +55,9 @@ BEGIN {
 	except["shell/cmd/cmd_facts.c", "selffence/watchdog.h"]
 	except["shell/cmd/facts_work.c", "volumes/cover.h"]
 	except["shell/cmd/facts_work.c", "volumes/volume_users.h"]
+	# So does the preview of "config edit".
+	except["shell/cmd/config_edit.c", "core/common/event.h"]
+	except["shell/cmd/config_edit.c", "reload/reload.h"]
 	except["libgfs/tools/guard_cluster.c", "libgfs/fuse/ctl.h"]
 	except["libgfs/cmd/volume_name.h", "config/conf_volume.h"]
 	# struct gfs embeds the state of these modules.

@@ -6,22 +6,15 @@
 #include "facts.h"
 #include "report.h"
 
-/*
- * The daemon's answer has no room for warnings, so the shell reads the file
- * too.  The daemon reports any error.
- */
 struct table *
-config_read_warnings(struct shell *sh)
+facts_list_warnings(const struct facts_file *f)
 {
 	struct table *t = table_new();
 	const struct conf_error *e;
-	static struct places p;
-	struct facts_file f;
 
-	find_places(sh, &p);
-	f.conf = conf_load(p.conf, &f.errs, &f.text, &f.len);
-	for (unsigned i = 0; f.conf != NULL && t != NULL && i < f.errs.n; i++) {
-		e = &f.errs.e[i];
+	for (unsigned i = 0; f->conf != NULL && t != NULL && i < f->errs.n;
+	     i++) {
+		e = &f->errs.e[i];
 		const struct cl_field row[] = { text_field("code", e->code),
 			number_field("line", e->line),
 			text_field("text", e->text),
@@ -29,6 +22,23 @@ config_read_warnings(struct shell *sh)
 
 		(void)table_row(t, row, NITEMS(row));
 	}
+	return t;
+}
+
+/*
+ * The daemon's answer has no room for warnings, so the shell reads the file
+ * too.  The daemon reports any error.
+ */
+struct table *
+config_read_warnings(struct shell *sh)
+{
+	static struct places p;
+	struct facts_file f;
+	struct table *t;
+
+	find_places(sh, &p);
+	f.conf = conf_load(p.conf, &f.errs, &f.text, &f.len);
+	t = facts_list_warnings(&f);
 	facts_close_file(&f);
 	return t;
 }

@@ -6,7 +6,10 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "libclusterd/cl.h"
 #include "shell/ui/shell.h"
+
+#define TRIAL_ASK_MS 1000 /* a member that hangs must not delay status */
 
 int
 cmd_ask(struct shell *sh, const char *what, const char *arg, struct table **t)
@@ -297,10 +300,66 @@ print_volume_lines(struct shell *sh, const char *missing)
 	table_free(mounts);
 }
 
+static bool
+note_time_left(void *arg, const struct cl_field *f, unsigned n)
+{
+	uint64_t *left = arg;
+
+	*left = MIN(*left, field_num(f, n, "left_us"));
+	return true;
+}
+
+/*
+ * NULL without a trial.  A restart resets a node's timer, so the earliest timer
+ * of the members counts.
+ */
+static struct table *
+ask_trial(struct shell *sh)
+{
+	uint64_t left = UINT64_MAX;
+	const struct cl_field *f;
+	struct table *t;
+	char what[96];
+	unsigned n;
+
+	(void)shell_show(sh, "trial", "", note_time_left, &left);
+	if (left == UINT64_MAX)
+		return NULL;
+	t = cmd_ask_rows(sh, "nodes");
+	for (unsigned i = 0; t != NULL && i < table_rows(t); i++) {
+		f = table_get(t, i, &n);
+		snprintf(what, sizeof(what), "@%s trial",
+		    field_str(f, n, "node"));
+		if (strcmp(field_str(f, n, "state"), "up") == 0 ||
+		    strcmp(field_str(f, n, "standby"), "member") == 0)
+			(void)cl_show_within(sh->cl, TRIAL_ASK_MS, what, "",
+			    note_time_left, &left);
+	}
+	table_free(t);
+	if ((t = table_new()) != NULL)
+		(void)table_row(t,
+		    (struct cl_field[]){ number_field("left_us", left) }, 1);
+	return t;
+}
+
+static void
+print_trial_line(FILE *out, const struct table *t)
+{
+	unsigned n;
+	const struct cl_field *f = table_get(t, 0, &n);
+	unsigned long long left = field_num(f, n, "left_us") / 1000000;
+
+	text_colored(out, COLOR_WARNING, "  trial       %llu s left%s", left,
+	    left > 0 ?
+		" until the rollback" :
+		"; the rollback follows when the members can agree on it");
+}
+
 static void
 status_text(struct shell *sh, const struct cl_field *f, unsigned n,
     const struct table *gateway, const struct table *provider,
-    const struct table *persistent, const struct table *services)
+    const struct table *persistent, const struct table *services,
+    const struct table *trial)
 {
 	FILE *out = sh->out;
 	uint64_t pending = field_num(f, n, "fence_pending");
@@ -350,6 +409,8 @@ status_text(struct shell *sh, const struct cl_field *f, unsigned n,
 		services_print_line(out, services);
 	if (gateway != NULL)
 		gateway_line(out, gateway);
+	if (trial != NULL)
+		print_trial_line(out, trial);
 	/* A part of what others wait for before they give a node up. */
 	if (field_num(f, n, "stop_us") >= 100000)
 		text_line(out,
@@ -364,8 +425,8 @@ int
 cmd_status(struct shell *sh, const struct command *cmd)
 {
 	const struct cl_field *f;
-	struct json_member more[4];
-	struct table *t, *gateway, *provider, *persistent, *services;
+	struct json_member more[5];
+	struct table *t, *gateway, *provider, *persistent, *services, *trial;
 	unsigned n, nmore = 0;
 	int ex;
 
@@ -385,12 +446,17 @@ cmd_status(struct shell *sh, const struct command *cmd)
 	services = cmd_ask_rows(sh, "services");
 	if (services != NULL)
 		more[nmore++] = (struct json_member){ "services", services };
+	trial = ask_trial(sh);
+	if (trial != NULL)
+		more[nmore++] = (struct json_member){ "trial", trial };
 	if (sh->json)
 		json_members(sh->out, sh, "status", t, more, nmore);
 	else if (table_rows(t) == 1) {
 		f = table_get(t, 0, &n);
-		status_text(sh, f, n, gateway, provider, persistent, services);
+		status_text(sh, f, n, gateway, provider, persistent, services,
+		    trial);
 	}
+	table_free(trial);
 	table_free(services);
 	table_free(persistent);
 	table_free(provider);

@@ -167,6 +167,11 @@ const struct form forms[] = {
     .help = "for corosync.service" },
 
 { .help = "Change the configuration" },
+{ "config show [REVISION]", cmd_config_show, "config-show", READ_ONLY | LOCAL,
+    .help = "print the configuration in force, without secrets",
+    .example = "config show" },
+{ "config edit", cmd_config_edit, NULL, NO_DAEMON,
+    .help = "edit cluster.yaml, see the costs, and apply it" },
 { "reload", cmd_act, "reload", SHOWS_CHANGES,
     .help = "apply this node's cluster.yaml to the cluster" },
 { "reload --check", cmd_config, "config-check", READ_ONLY | LOCAL,

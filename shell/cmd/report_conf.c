@@ -5,28 +5,9 @@
 
 #include <errno.h>
 
+#include "config/conf_withhold.h"
 #include "config/conf_yaml.h"
 #include "report.h"
-
-/* An agent's secret can have any name, so this is an allow list. */
-static bool
-is_harmless(const struct conf_option *o)
-{
-	static const char *const names[] = { "ip", "ipaddr", "ipport",
-		"username", "login", "plug", "port", "action", "method",
-		"delay", "devices", "auth", "cipher", "privlvl", "lanplus",
-		"ssl", "ssl_secure", "ssl_insecure", "ssh", "secure",
-		"snmp_version", "power_wait", "power_timeout", "login_timeout",
-		"shell_timeout", "retry_on", "aptpl", "identity_file" };
-
-	/* An address may be written as user:password@host. */
-	if (strchr(o->value, '@') != NULL)
-		return false;
-	for (unsigned i = 0; i < NITEMS(names); i++)
-		if (strcmp(o->name, names[i]) == 0)
-			return true;
-	return strcmp(o->value, "true") == 0 || strcmp(o->value, "false") == 0;
-}
 
 static void
 note_password_file(struct archive_out *a, const char *path)
@@ -45,51 +26,13 @@ note_password_file(struct archive_out *a, const char *path)
 	wbuf_free(&w);
 }
 
-/* The first one is the program's path. */
 static void
-withhold_arguments(struct archive_out *a, char args[][CONF_ARG_LEN], unsigned n)
+note_withheld(void *arg, const char *text, bool is_path)
 {
-	for (unsigned i = 1; i < n; i++) {
-		/* Numbers and addresses also occur in harmless text. */
-		if (args[i][strspn(args[i], "0123456789.:")] != '\0')
-			report_secret(a, args[i], CONF_ARG_LEN);
-		strlcpy(args[i], "hidden", CONF_ARG_LEN);
-	}
-}
-
-/* Walks the schema, so that no list of arguments can be forgotten. */
-static void
-withhold_programs(struct archive_out *a, const struct field *f, void *obj)
-{
-	for (; f->name != NULL; f++)
-		if (f->form == FORM_RUN)
-			withhold_arguments(a, field_first(f, obj),
-			    field_count(f, obj));
-		else if (f->kind == F_MAP)
-			withhold_programs(a, f->sub, obj);
-		else if (f->kind == F_LIST || f->kind == F_NAMED)
-			for (unsigned i = 0; i < field_count(f, obj); i++)
-				withhold_programs(a, f->sub,
-				    (char *)field_first(f, obj) + i * f->size);
-}
-
-static void
-withhold_secrets(struct archive_out *a, struct conf *c)
-{
-	struct conf_option *o;
-	unsigned i, j;
-
-	for (i = 0; i < c->ndevices; i++)
-		for (j = 0; j < c->devices[i].noptions; j++) {
-			o = &c->devices[i].options[j];
-			if (o->file) {
-				note_password_file(a, o->value);
-			} else if (!is_harmless(o)) {
-				report_secret(a, o->value, sizeof(o->value));
-				o->hidden = true;
-			}
-		}
-	withhold_programs(a, conf_fields, c);
+	if (is_path)
+		note_password_file(arg, text);
+	else
+		report_secret(arg, text, strlen(text));
 }
 
 static bool
@@ -184,7 +127,7 @@ report_conf(struct archive_out *a, const char *name, const char *path)
 	wbuf_init(&w, REPORT_MEMBER_MAX);
 	c = conf_parse((const char *)text.data, text.len - 1, &errs);
 	if (c != NULL) {
-		withhold_secrets(a, c);
+		conf_withhold(c, note_withheld, a);
 		conf_print(c, &w);
 	} else {
 		print_invalid(a, (const char *)text.data, text.len - 1, &errs,

@@ -183,6 +183,15 @@ grammar_shows(const struct choices *c, const struct token *t)
 	return false;
 }
 
+/* In earlier releases "standby --" and "config e" were unambiguous. */
+static size_t
+shortest_prefix(const struct token *t)
+{
+	if (strcmp(t->word, "--cold") == 0)
+		return 3;
+	return strcmp(t->word, "edit") == 0 ? 2 : 0;
+}
+
 /* Finds the word, or the only one that begins like it. */
 static const struct token *
 match_word(const struct choices *c, const char *word, bool prefixes,
@@ -198,11 +207,9 @@ match_word(const struct choices *c, const char *word, bool prefixes,
 	for (t = c->t; t < c->t + c->n; t++)
 		if (is_word(t) && strcmp(t->word, word) == 0)
 			return t;
-	/* In earlier releases "standby --" was unambiguous. */
 	for (t = c->t; prefixes && t < c->t + c->n; t++)
 		if (is_word(t) && strncmp(t->word, word, strlen(word)) == 0 &&
-		    grammar_shows(c, t) &&
-		    (strlen(word) > 2 || strcmp(t->word, "--cold") != 0)) {
+		    grammar_shows(c, t) && strlen(word) >= shortest_prefix(t)) {
 			*ambiguous = found != NULL;
 			found = t;
 		}

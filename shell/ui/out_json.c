@@ -98,8 +98,7 @@ json_rows(FILE *out, const struct table *t)
 }
 
 void
-json_members(FILE *out, const struct shell *sh, const char *command,
-    const struct table *t, const struct json_member *more, unsigned n)
+json_begin(FILE *out, const struct shell *sh, const char *command)
 {
 	struct timespec ts;
 	char now[64];
@@ -118,6 +117,13 @@ json_members(FILE *out, const struct shell *sh, const char *command,
 	    ",\"epoch\":%llu,\"command\":", (unsigned long long)sh->epoch);
 	json_string(out, command);
 	fputs(",\"data\":", out);
+}
+
+void
+json_members(FILE *out, const struct shell *sh, const char *command,
+    const struct table *t, const struct json_member *more, unsigned n)
+{
+	json_begin(out, sh, command);
 	json_rows(out, t);
 	for (; n > 0; n--, more++) {
 		fputc(',', out);

@@ -261,6 +261,9 @@ int	 cmd_config(struct shell *, const struct command *);
 struct table *config_read_warnings(struct shell *);
 void	 config_print_warnings(FILE *, const struct table *);
 bool	 config_agreed(struct shell *, const struct command *);
+/* config_edit.c, config_show.c */
+int	 cmd_config_edit(struct shell *, const struct command *);
+int	 cmd_config_show(struct shell *, const struct command *);
 /* import.c, export_corosync.c, cmd_new.c: without the daemon. */
 int	 cmd_export_corosync(struct shell *, const struct command *);
 int	 cmd_import(struct shell *, const struct command *);
@@ -420,6 +423,8 @@ struct json_member {
 };
 void	 json_members(FILE *, const struct shell *, const char *command,
 	    const struct table *, const struct json_member *, unsigned n);
+/* The start of an answer, up to the value of "data". */
+void	 json_begin(FILE *, const struct shell *, const char *command);
 void	 json_rows(FILE *, const struct table *);
 void	 json_string(FILE *, const char *);
 

@@ -235,7 +235,7 @@ start(struct node *n)
 	if (n->state != NODE_NEW)
 		return;
 	n->state = NODE_RUNNING;
-	n->started = n->bus.now;
+	n->started = n->conf_since = n->bus.now;
 	from = lease_start(n->lease, n->bus.now,
 	    member_get_stored(n->member)->words);
 	/* Both reserve what a later life must not use again. */

@@ -141,6 +141,7 @@ struct node {
 	enum node_state		 state;
 	uint64_t		 leave_deadline;
 	uint64_t		 started;	/* us */
+	uint64_t		 conf_since;	/* conf is in force here */
 	uint64_t		 now;		/* of the last step */
 	uint64_t		 next;		/* deadline, as node_deadline() tells */
 	uint64_t		 due;		/* the same, but never before now */

@@ -19,7 +19,7 @@ _Static_assert(CONF_COMMIT_PIECE + 128 <= ORDER_MSG_MAX, "a piece of a text");
 
 /* Queries of M_SHOW. */
 static const char *const questions[] = { "config-check", "config-diff",
-	"config-history" };
+	"config-history", "config-show" };
 
 /* The shell must know whether our quorum depends on the quorum device. */
 void

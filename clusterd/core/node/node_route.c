@@ -264,6 +264,10 @@ route_command(struct node *n, const struct note *note)
 		node_reload(n, note->client, note->msgid, "reload-confirm",
 		    c.name);
 		break;
+	case CMD_EDITED:
+		node_reload(n, note->client, note->msgid, "reload-edited",
+		    c.name);
+		break;
 	case CMD_KEEP:
 		node_reload(n, note->client, note->msgid, "config-confirm", "");
 		break;
@@ -604,6 +608,8 @@ route_note(struct node *n, const struct note *note)
 		handle_storage(n, note);
 		break;
 	case NOTE_REVISE:
+		if (note->revise.conf != NULL)
+			n->conf_since = n->bus.now;
 		node_conf(n, note->revise.conf);
 		break;
 	case NOTE_LEAVE:

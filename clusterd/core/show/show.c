@@ -28,6 +28,7 @@ static const struct {
 	{ "fs-nodes", show_fs_nodes, NULL, true },
 	{ "links", show_links, NULL, false },
 	{ "timers", show_timers, NULL, false },
+	{ "trial", show_trial, NULL, false },
 	{ "limits", show_limits, NULL, false },
 	{ "quorum", show_quorum, NULL, false },
 	{ "quorum-options", show_options, NULL, false },

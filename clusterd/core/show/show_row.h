@@ -147,6 +147,7 @@ void	 show_fs_counters(struct show *);
 void	 show_fs_latency(struct show *);
 /* show_status.c, show_timers.c */
 void	 show_status(struct show *);
+void	 show_trial(struct show *);
 void	 show_limits(struct show *);
 void	 show_timers(struct show *);
 

@@ -481,6 +481,19 @@ show_status(struct show *s)
 		{ "next", STR(a.next) } });
 }
 
+/* This node's timer; the first member whose timer expires rolls back. */
+void
+show_trial(struct show *s)
+{
+	const struct node *nd = s->nd;
+	uint64_t total = conf_commit_trial(nd->conf_commit) * UINT64_C(1000000);
+
+	if (total > 0)
+		ROW(s,
+		    { { "left_us",
+			NUM(total - MIN(total, nd->now - nd->conf_since)) } });
+}
+
 void
 show_limits(struct show *s)
 {

@@ -136,6 +136,7 @@ static const struct {
 	{ "reload", CMD_RELOAD, NULL },
 	{ "config-rollback", CMD_ROLLBACK, get_name },
 	{ "reload-confirm", CMD_TRIAL, get_name },
+	{ "reload-edited", CMD_EDITED, get_node },
 	{ "config-confirm", CMD_KEEP, NULL },
 	{ GATEWAY_UNIT, CMD_GATEWAY, get_name },
 	{ ALERTS_TEST, CMD_ALERTS_TEST, NULL },

@@ -31,7 +31,7 @@ enum command_type {
 	CMD_RELOAD,
 	CMD_ROLLBACK,
 	/* name: the timeout; nothing */
-	CMD_TRIAL, CMD_KEEP, CMD_GATEWAY, CMD_ALERTS_TEST
+	CMD_TRIAL, CMD_EDITED, CMD_KEEP, CMD_GATEWAY, CMD_ALERTS_TEST
 };
 
 struct command {

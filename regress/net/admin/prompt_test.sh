@@ -171,7 +171,7 @@ choices_body() {
 	print_choices re >rows
 	atf_check -o inline:'report\nreload\nreload\n' awk '{ print $1 }' rows
 	print_choices c >rows
-	atf_check -o match:'config \.\.\.  *confirm, history' -o match:'cluster \.\.\.  *create, add' \
+	atf_check -o match:'config \.\.\.  *show, edit, confirm' -o match:'cluster \.\.\.  *create, add' \
 	    -o not-match:'keep the change|drain' cat rows
 	print_choices 'config h' >rows
 	atf_check -o inline:'config history\n' awk '{ print $1, $2 }' rows

@@ -211,6 +211,11 @@ ATF_TC_BODY(prefixes, tc)
 	ATF_CHECK(!parse("st", false, &cmd, why));
 	ATF_CHECK(!parse("lo", true, &cmd, why));
 	ATF_CHECK(strstr(why, "ambiguous") != NULL);
+	/* "config e" was unambiguous before "config edit". */
+	ATF_CHECK(parse("config e", true, &cmd, why));
+	ATF_CHECK_EQ(cmd_export_corosync, cmd.form->run);
+	ATF_CHECK(parse("config ed", true, &cmd, why));
+	ATF_CHECK_EQ(cmd_config_edit, cmd.form->run);
 	/* A whole word wins over the longer one that begins like it. */
 	ATF_CHECK(parse("node alpha", true, &cmd, why));
 	ATF_CHECK_STREQ("alpha", cmd.arg);
