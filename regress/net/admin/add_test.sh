@@ -558,6 +558,23 @@ sweep() {
 	done
 }
 
+atf_test_case spelled cleanup
+spelled_head() { needs jq; }
+spelled_body() {
+	hosts alpha beta gamma
+	cluster 'alpha beta' 'quorum: {two_node: Yes}' 'x-all: &all {alpha: {}, beta: {}}' 'services:' 'fencing:' \
+	    '  devices: {power: {<<: {agent: /bin/true}, targets: *all}}' '  levels: {alpha: &one power, beta: *one}'
+	refuses 'write out what an alias or a merge key shares' gamma
+	must alpha "sed -i 's/[*]all/{<<: *all}/' $CONF"
+	ends 0 'nodes +3/3' add_on alpha --yes gamma
+	has_joined gamma
+	must gamma "grep -F 'targets: {<<: *all, gamma: {}}' $CONF"
+	ends 0 'nodes +2/2' cluster_on alpha remove --yes gamma
+	lacks gamma
+	must beta "grep -F 'targets: {<<: *all}' $CONF"
+}
+spelled_cleanup() { clear_away; }
+
 sweep_pair() {
 	hosts alpha beta gamma
 	cluster 'alpha beta' "$SWITCH"
@@ -572,7 +589,7 @@ sweep_witness() {
 
 atf_init_test_cases() {
 	for case in proofs unfit links quorum_disk by_hand returned together killed \
-	    replaced volumes killed_everywhere; do
+	    replaced volumes killed_everywhere spelled; do
 		atf_add_test_case $case
 	done
 	add_slices sweep_pair 7 sweep_head
