@@ -152,7 +152,14 @@ is_wanted(void *arg, const struct cl_field *f, unsigned n)
 	return true;
 }
 
-/* Only the daemon can judge an id, since a removed node may have no row. */
+static bool
+note_id(void *arg, const struct cl_field *f, unsigned n)
+{
+	*(bool *)arg = field_num(f, n, "id") != 0;
+	return true;
+}
+
+/* The request itself judges an id, and any name that an earlier daemon gets. */
 int
 cmd_check_node(struct shell *sh, const struct command *cmd)
 {
@@ -163,12 +170,10 @@ cmd_check_node(struct shell *sh, const struct command *cmd)
 	if ((!fence && !cmd_is(cmd, "fence-confirm") &&
 		!cmd_is(cmd, "node-leave")) ||
 	    w.name[strspn(w.name, "0123456789")] == '\0' ||
-	    shell_show(sh, "nodes", "", is_wanted, &w) != 0)
+	    shell_show(sh, "node-id", w.name, note_id, &w.found) != 0 ||
+	    w.found)
 		return EX_DONE;
-	/* These include removed nodes.  An earlier daemon lacks the query. */
-	(void)shell_show(sh, "known-nodes", "", is_wanted, &w);
-	if (w.found)
-		return EX_DONE;
+	(void)shell_show(sh, "nodes", "", is_wanted, &w);
 	if (fence)
 		grammar_next((char *[]){ (char[]){ "fence" } }, 1, &c);
 	for (const struct token *t = c.t; t < c.t + c.n; t++)

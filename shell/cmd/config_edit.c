@@ -222,23 +222,29 @@ run_editor(struct edit *e)
 	return STEP_REVIEW;
 }
 
-/* config_edit.2 */
 static bool
-is_file_unchanged(struct edit *e)
+has_text(const char *path, const struct facts_file *expected)
 {
 	struct facts_file f = { .conf = NULL };
 	bool same;
 
-	load_file(&f, e->places.conf);
-	same = has_same_text(&f, &e->old);
+	load_file(&f, path);
+	same = has_same_text(&f, expected);
 	facts_close_file(&f);
-	if (!same)
-		e->ex = shell_error(e->sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
-		    "nothing was applied, because another edit or a reload has "
-		    "changed %s meanwhile: repeat your changes in a new  "
-		    "config edit",
-		    e->places.conf);
 	return same;
+}
+
+/* config_edit.2 */
+static bool
+is_file_unchanged(struct edit *e)
+{
+	if (has_text(e->places.conf, &e->old))
+		return true;
+	e->ex = shell_error(e->sh, EX_TRY_AGAIN, "E_TRY_AGAIN",
+	    "nothing was applied, because another edit or a reload has changed "
+	    "%s meanwhile: repeat your changes in a new  config edit",
+	    e->places.conf);
+	return false;
 }
 
 struct preview {
@@ -332,17 +338,30 @@ review_copy(struct edit *e)
 }
 
 /* config_edit.3 */
-static void
-restore_file(const struct edit *e)
+static enum step
+restore_file(struct edit *e)
 {
 	if (file_replace_unchanged(e->places.conf, e->now.text, e->now.len,
 		e->old.text, e->old.len) == 0)
 		text_line(stdout, "%s has its earlier text again",
 		    e->places.conf);
-	else if (errno != ESTALE)
-		(void)shell_error(e->sh, EX_FAILED, "E_FAILED",
-		    "%s keeps the refused text: %s; see: config diff",
+	else if (errno != ESTALE && has_text(e->places.conf, &e->now)) {
+		e->ex = shell_error(e->sh, EX_FAILED, "E_FAILED",
+		    "%s keeps your text, which is not in force: %s; see: config diff",
 		    e->places.conf, strerror(errno));
+		return STEP_KEEP;
+	}
+	if (!is_file_unchanged(e))
+		return STEP_KEEP;
+	text_line(stdout, "your text is saved in %s", e->copy);
+	return STEP_ASK;
+}
+
+/* After any other error, such as a lost quorum, the text may yet be committed. */
+static bool
+is_refusal(int error, const char *text)
+{
+	return error == EINVAL || strstr(text, "nothing was changed") != NULL;
 }
 
 /* time is that of a trial, or "". */
@@ -354,14 +373,12 @@ replace_and_reload(struct edit *e, const char *time)
 
 	if (file_replace_unchanged(e->places.conf, e->old.text, e->old.len,
 		e->now.text, e->now.len) == -1) {
-		error = errno;
-		restore_file(e);
-		if (!is_file_unchanged(e))
-			return STEP_KEEP;
+		if (errno == ESTALE)
+			return is_file_unchanged(e) ? STEP_ASK : STEP_KEEP;
 		e->ex = shell_error(e->sh, EX_FAILED, "E_FAILED",
 		    "nothing was applied, because %s cannot be replaced: %s",
-		    e->places.conf, strerror(error));
-		return STEP_ASK;
+		    e->places.conf, strerror(errno));
+		return restore_file(e); /* the rename may have succeeded */
 	}
 	snprintf(arg, sizeof(arg), "%u %u %s", e->revision,
 	    reload_sum(e->now.text, e->now.len), time);
@@ -371,20 +388,17 @@ replace_and_reload(struct edit *e, const char *time)
 		e->ex = EX_DONE;
 		text_line(stdout, "%s", text);
 		/* A rollback would replace the file. */
-		return time[0] != '\0' ? STEP_KEEP : STEP_REMOVE;
+		return time[0] == '\0' && has_text(e->copy, &e->now) ?
+		    STEP_REMOVE :
+		    STEP_KEEP;
 	}
 	e->ex = shell_cl_error(e->sh, error, text);
-	if (text[0] == '\0') {
-		text_line(stdout,
-		    "%s has your text, which may be in force; see: config diff",
-		    e->places.conf);
-		return STEP_KEEP;
-	}
-	restore_file(e);
-	if (!is_file_unchanged(e))
-		return STEP_KEEP;
-	text_line(stdout, "your text is saved in %s", e->copy);
-	return STEP_ASK;
+	if (is_refusal(error, text))
+		return restore_file(e);
+	text_line(stdout,
+	    "%s has your text, which may be in force; see: config diff",
+	    e->places.conf);
+	return STEP_KEEP;
 }
 
 static enum step
@@ -399,6 +413,10 @@ apply_copy(struct edit *e, const char *time)
 	if (revision != e->revision) {
 		puts(
 		    "another reload came first, so the copy is compared again");
+		return STEP_REVIEW;
+	}
+	if (!has_text(e->copy, &e->now)) {
+		puts("the copy has changed, so it is compared again");
 		return STEP_REVIEW;
 	}
 	sigfillset(&all);

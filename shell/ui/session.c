@@ -73,9 +73,13 @@ shell_cl_error(struct shell *sh, int error, const char *text)
 		{ ETIMEDOUT, EX_TIMEOUT, "E_TIMEOUT",
 		    "clusterd did not answer in time" },
 	};
+	char copy[1024];
 	unsigned i;
 
 	if (error == ENOTCONN) {
+		/* The text may belong to the connection. */
+		strlcpy(copy, text, sizeof(copy));
+		text = copy;
 		shell_disconnect(sh);
 		if (interrupt_seen())
 			return EX_FAILED;

@@ -34,6 +34,7 @@ static const struct {
 	{ "quorum-options", show_options, NULL, false },
 	{ "tolerance", show_tolerance, NULL, false },
 	{ "advice", show_advice, NULL, false },
+	{ "node-id", show_node_id, NULL, false },
 	{ "known-nodes", show_known_nodes, NULL, false },
 	{ "fence", show_fence, NULL, false },
 	{ "fence-tests", show_fence_tests, NULL, true },

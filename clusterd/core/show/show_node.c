@@ -522,6 +522,13 @@ show_known_nodes(struct show *s)
 			{ "id", NUM(known->v[i].id) } });
 }
 
+/* Resolves a name as the commands do; the id is 0 for an unknown name. */
+void
+show_node_id(struct show *s)
+{
+	ROW(s, { { "id", NUM(names_id(s->nd->conf, s->arg)) } });
+}
+
 /* The quorum options that an operator can change, one per row. */
 void
 show_options(struct show *s)

@@ -112,6 +112,7 @@ void	 show_nodes(struct show *);
 void	 show_fs_nodes(struct show *);
 void	 show_quorum(struct show *);
 void	 show_tolerance(struct show *);
+void	 show_node_id(struct show *);
 void	 show_known_nodes(struct show *);
 void	 show_options(struct show *);
 void	 show_keys(struct show *);

@@ -245,6 +245,27 @@ meanwhile_body() {
 	atf_check cmp $F etc2/cluster.yaml
 	atf_check_equal info "$(get_level 1)"
 	atf_check -o inline:'3\n' -x 'cat etc1/cluster.yaml.edit-* | grep -c debug'
+	# The other edit may have the same text as ours.
+	cp $F earlier
+	EXIT_STATUS=75 edit_session "$DEBUG; cp \"\$1\" ours" <<-EOF
+	$ASKED
+	run cp ours $F
+	enter a
+	see nothing was applied
+	EOF
+	atf_check cmp ours $F
+	cp earlier $F && rm etc1/cluster.yaml.edit-* || atf_fail "no file"
+	# The copy is saved once more during the question.
+	edit_session "echo '# first' >>\"\$1\"" <<-EOF
+	$ASKED
+	run echo '# second' >>\$(echo etc1/cluster.yaml.edit-*)
+	enter a
+	see the copy has changed
+	$ASKED
+	enter a
+	see in force
+	EOF
+	atf_check -o inline:'# second\n' tail -n 1 etc2/cluster.yaml
 	# A reload that leaves the file as it was changes the differences.
 	sed -i s/6s/7s/ $F
 	edit_session "$DEBUG" <<-EOF
@@ -293,6 +314,27 @@ late_rival_body() {
 	done
 }
 late_rival_cleanup() { stop_all; }
+
+atf_test_case no_answer cleanup
+no_answer_head() {
+	atf_set descr "a text that may yet be committed stays in the file"
+	head
+}
+no_answer_body() {
+	set_up 2
+	# Node 2 cannot vote without its parent, and then it is lost.
+	EXIT_STATUS=75 edit_session "$DEBUG" <<-EOF
+	$ASKED
+	run kill -STOP $(cat pid2)
+	enter a
+	run timeout 30 sh -c 'until [ -e s1/config/pending ]; do sleep 0.1; done'
+	run kill -9 $(cat pid2) $(pgrep -P "$(cat pid2)" | xargs)
+	see may be in force
+	see your text is saved in
+	EOF
+	atf_check grep -q debug $F
+}
+no_answer_cleanup() { stop_all; }
 
 atf_test_case hangup cleanup
 hangup_head() {
@@ -411,6 +453,7 @@ atf_init_test_cases() {
 	atf_add_test_case refused
 	atf_add_test_case meanwhile
 	atf_add_test_case late_rival
+	atf_add_test_case no_answer
 	atf_add_test_case hangup
 	atf_add_test_case rights
 	atf_add_test_case show

@@ -124,8 +124,9 @@ unknown_node_head() {
 	atf_set descr "a word that is no node gets a suggestion, and no question"
 	head
 }
+conf_with_full_name() { conf "$1" | sed 's/{id: 2,/& full_name: two.example.org,/'; }
 unknown_node_body() {
-	setup 2
+	setup 2 conf_with_full_name
 	session <<-'EOF'
 	see Q> 
 	enter fence histroy
@@ -145,6 +146,7 @@ unknown_node_body() {
 	# An id is left to the daemon, which also knows those of removed nodes.
 	atf_check -s exit:107 -e match:'needs --yes' $CS fence confirm 7
 	atf_check -s exit:107 -e match:'needs --yes' $CS fence n2
+	atf_check -s exit:107 -e match:'needs --yes' $CS fence two.example.org
 }
 unknown_node_cleanup() { stop_all; }
 
