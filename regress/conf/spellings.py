@@ -131,6 +131,7 @@ class Speller:
         self.above: list[str] = []  # x- keys for the section that is being written
         self.anchors: dict[str, str] = {}  # by the text of the value
         self.keys = 0
+        self.merges = 0  # open ones; each adds to the depth of the text
 
     def use_new(self) -> bool:
         chosen = random.random() < self.rate
@@ -167,7 +168,8 @@ class Speller:
 
     def write_entries(self, value: dict[str, Any]) -> list[str]:
         keys, merged = random.sample(list(value), len(value)), []
-        if keys and self.use_new():
+        if keys and self.merges < 3 and self.use_new():
+            self.merges += 1
             cut = random.randrange(len(keys))
             keys, first = keys[:cut], {key: value[key] for key in keys[cut:]}
             # The map's own keys win, and then the earlier map.
@@ -175,6 +177,7 @@ class Speller:
             if toss():
                 maps.append(self.write_value(dict.fromkeys(value, "lost")))
             merged = ["<<: " + (f"[{', '.join(maps)}]" if len(maps) > 1 or toss() else maps[0])]
+            self.merges -= 1
         entries = merged + [f"{self.write_value(key)}: {self.write_value(value[key])}" for key in keys]
         return random.sample(entries, len(entries))
 
