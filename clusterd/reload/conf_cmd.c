@@ -102,6 +102,8 @@ judge_file(const struct conf *running, const struct conf *file)
 	if (conf_same_meaning(running, file))
 		return PENDING_NO;
 	cost = reload_needs(running, file);
+	if (cost == COST_REFUSED)
+		return PENDING_REFUSED;
 	if (cost == COST_TRIAL || cost == COST_APART)
 		return PENDING_TRIAL;
 	return cost == COST_STOP ? PENDING_STOP : PENDING_RELOAD;

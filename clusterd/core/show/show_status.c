@@ -180,6 +180,9 @@ status_edited(const struct node *nd, struct advice *a)
 		    "cluster stop; then start all nodes again",
 		[PENDING_ERRORS] = "has errors, so clusterd would not start "
 				   "again: type there: clusterd -n",
+		[PENDING_REFUSED] =
+		    "cannot be reloaded, because a node would get another id: "
+		    "correct it; see there: reload --check",
 	};
 	enum pending first = PENDING_NO, p;
 	const struct conf_node *n;

@@ -36,6 +36,7 @@ enum pending {
 	PENDING_TRIAL,	/* reload --confirm */
 	PENDING_STOP,	/* a stop of all nodes */
 	PENDING_ERRORS,	/* none: the file cannot be read */
+	PENDING_REFUSED, /* none: it gives a node another id */
 	PENDING_END
 };
 

@@ -41,6 +41,7 @@ struct conf_commit_peer {
 	bool		 up;
 	bool		 supported;		/* it has FEATURE_REVISE */
 	bool		 sigs;		/* it has FEATURE_SIGNED */
+	bool		 is_0_7;	/* it has FEATURE_0_7 */
 	bool		 has_ours;		/* it has our current status */
 	bool		 known;		/* we have its status */
 	bool		 compatible;		/* as of conf_commit_settle() */

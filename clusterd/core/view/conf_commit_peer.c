@@ -249,7 +249,10 @@ send_status(const struct conf_commit *r, struct conf_commit_peer *p,
 		wbuf_u8(&w,
 		    (uint8_t)(st->tentative | st->waits << 1 |
 			st->probes << 2));
-		wbuf_u8(&w, st->pending);
+		wbuf_u8(&w,
+		    st->pending == PENDING_REFUSED && !p->is_0_7 ?
+			PENDING_RELOAD :
+			st->pending);
 		wbuf_bytes(&w, st->started, REVISION_ID);
 		wbuf_bytes(&w, st->meaning, REVISION_ID);
 	}
@@ -361,6 +364,7 @@ conf_commit_peer_note(struct conf_commit *r, const struct note *note,
 		p->up = true;
 		p->supported = (note->peer_up.features & FEATURE_REVISE) != 0;
 		p->sigs = (note->peer_up.features & FEATURE_SIGNED) != 0;
+		p->is_0_7 = (note->peer_up.features & FEATURE_0_7) != 0;
 		break;
 	case NOTE_PEER_DOWN:
 	case NOTE_PEER_GONE:

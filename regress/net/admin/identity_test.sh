@@ -91,7 +91,7 @@ reloads_body() {
 	on alpha 'kill -HUP $(cat /run/clusterd/clusterd.pid)'
 	says alpha "$MOVES" "$before"
 	await_text alpha health CONFIG_DRIFT
-	await_json beta status '.[0].next | test("edited on alpha") and (test("confirm|stop") | not)'
+	await_json beta status '.[0].next | test("edited on alpha, and cannot be reloaded")'
 
 	# A new machine gets the id of a running one, or a running one gets a new id.
 	give alpha alpha:1:1 beta:2:2 delta:3:4
