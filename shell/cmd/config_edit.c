@@ -51,7 +51,7 @@ struct edit {
 	struct facts_file now;	  /* the copy at its last review */
 	struct facts_file active; /* the configuration in force ... */
 	unsigned revision;	  /* ... and its number */
-	bool reviewed;		  /* the user has seen the differences */
+	bool may_apply, may_try;  /* by the differences that were shown */
 	unsigned line;		  /* of the first error, or 0 */
 	int ex;
 };
@@ -268,7 +268,7 @@ add_change(void *arg, const struct conf_change *c)
 
 /* Returns the number of differences, or -1 without memory. */
 static int
-print_changes(const struct edit *e)
+print_changes(struct edit *e)
 {
 	struct preview p = { e, 0, table_new() };
 	char why[512];
@@ -282,8 +282,13 @@ print_changes(const struct edit *e)
 	if (n > 0)
 		text_table(stdout, p.rows, shell_columns());
 	table_free(p.rows);
-	if (reload_judge("cluster.yaml", e->active.conf, e->now.conf, p.how,
-		why, sizeof(why)) == RELOAD_REFUSED)
+	if (n == -1)
+		return n;
+	e->may_apply = reload_judge("cluster.yaml", e->active.conf, e->now.conf,
+			   p.how, why, sizeof(why)) != RELOAD_REFUSED;
+	e->may_try = e->sh->quorate &&
+	    reload_needs(e->active.conf, e->now.conf) <= COST_TRIAL;
+	if (!e->may_apply)
 		text_colored(stdout, COLOR_WARNING, "%s", why);
 	return n;
 }
@@ -319,7 +324,7 @@ review_copy(struct edit *e)
 
 	load_file(&e->now, e->copy);
 	untouched = has_same_text(&e->now, &e->old);
-	e->reviewed = false;
+	e->may_apply = e->may_try = false;
 	if (untouched && e->ex != EX_DONE)
 		return STEP_REMOVE;
 	print_findings(e);
@@ -332,8 +337,7 @@ review_copy(struct edit *e)
 				 "only comments or the spelling have changed");
 	if (changes == 0 && untouched)
 		return STEP_REMOVE;
-	e->reviewed = changes != -1;
-	e->ex = e->reviewed ? EX_UNCONFIRMED : ex;
+	e->ex = ex == EX_DONE ? EX_UNCONFIRMED : ex;
 	return STEP_ASK;
 }
 
@@ -439,8 +443,8 @@ ask_choice(struct edit *e)
 {
 	char answer[24];
 
-	printf("%s[e]dit again, [d]iscard, or [q]uit and keep the copy? ",
-	    e->reviewed ? "[a]pply, [t]ry, " : "");
+	printf("%s%s[e]dit again, [d]iscard, or [q]uit and keep the copy? ",
+	    e->may_apply ? "[a]pply, " : "", e->may_try ? "[t]ry, " : "");
 	if (!interrupt_or_line(answer, sizeof(answer)) ||
 	    is_choice(answer, "quit"))
 		return STEP_KEEP;
@@ -451,9 +455,9 @@ ask_choice(struct edit *e)
 		puts("nothing was changed");
 		return STEP_REMOVE;
 	}
-	if (e->reviewed && is_choice(answer, "apply"))
+	if (e->may_apply && is_choice(answer, "apply"))
 		return apply_copy(e, "");
-	if (!e->reviewed || !is_choice(answer, "try"))
+	if (!e->may_try || !is_choice(answer, "try"))
 		return STEP_ASK;
 	printf("Roll back without \"config confirm\" after [" TRIAL_TIME "]: ");
 	if (!interrupt_or_line(answer, sizeof(answer)))

@@ -204,6 +204,20 @@ refused_body() {
 	$ASKED
 	enter d
 	EOF
+	# A choice that every member would refuse is not offered.
+	edit_session "sed -i s/$PORT/$((PORT + 1))/ \"\$1\"" <<-EOF
+	see this needs
+	see [t]ry, 
+	run ! grep -q $((PORT + 1)) $F
+	enter d
+	EOF
+	atf_check -s exit:1 grep -F '[a]pply' screen
+	edit_session "sed -i 's/id: 1/id: 3/; s/id: 2/id: 1/' \"\$1\"" <<-EOF
+	see refused: a node
+	$ASKED
+	enter d
+	EOF
+	atf_check -s exit:1 grep -F -e '[a]pply' -e '[t]ry' screen
 	EXIT_STATUS=1 EDITOR=/nonexistent edit_session : <<-'EOF'
 	see the editor has failed
 	EOF
