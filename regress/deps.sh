@@ -52,6 +52,7 @@ lab nft - nftables nftables nftables
 lab nsenter - util-linux util-linux util-linux
 lab setpriv - util-linux util-linux util-linux
 lab pgrep - procps procps-ng procps
+demo script - bsdutils util-linux util-linux
 kyua atf-c.h atf-c libatf-dev libatf-c-devel libatf-c-devel
 kyua atf-sh - atf-sh libatf-sh-devel libatf-sh-devel
 kyua kyua - kyua kyua kyua

@@ -4,7 +4,7 @@
 #
 # demo.sh BUILD: three nodes share a GFS2 volume, lose one, and go on.  Every
 # step says what it does and what came of it; a step that fails ends the demo
-# with exit 1.  KEEP=1 leaves the lab up at the end.
+# with exit 1.  KEEP=1 leaves the lab up at the end.  Lines have at most 100 columns.
 
 set -u
 
@@ -26,6 +26,33 @@ say() {
 	printf '%4d.%03d  %s\n' $((t / 1000)) $((t % 1000)) "$*"
 }
 
+# row TIME STEP TEXT: a long text continues in its column.
+row() {
+	printf '%11s  %-16s  ' "$1" "$2"
+	printf '%s\n' "$3" | fold -s -w 69 | sed "s/ *\$//; 2,\$s/^/$(printf '%31s' '')/"
+}
+
+# demo_test runs the indented lines.
+print_commands() {
+	run="${LABROOT:+LABROOT=$LABROOT }LAB=$LAB ${lab#"$PWD"/}"
+	cat <<-EOF
+
+	The nodes alpha, beta and gamma are still running.  Each has its own /etc/cluster/cluster.yaml,
+	and the volume on /srv/data.  They have no systemd, so they cannot run services.
+
+	Open the cluster's prompt, and try status, health, or ? for help:
+	    $run sh alpha -- clustershell
+	Edit the configuration (add "log: {level: debug}", for example), preview the change, and apply it:
+	    $run sh alpha -- clustershell config edit
+	Read the guide:
+	    $run sh alpha -- man clusterd-admin
+	Open a shell on a node:
+	    $run sh alpha
+	Remove the nodes:
+	    $run down
+	EOF
+}
+
 finish() {
 	rc=$?
 	trap - EXIT
@@ -39,8 +66,7 @@ finish() {
 		done
 	fi
 	if [ "${KEEP:-}" = 1 ]; then
-		echo "The lab is left up.  Enter a node:  LAB=$LAB O=$O $lab sh alpha"
-		echo "Take it down:                      LAB=$LAB $lab down"
+		print_commands
 	else
 		"$lab" down
 		[ -e "$dir" ] && { echo "the lab left something behind: $dir"; rc=1; }
@@ -59,8 +85,15 @@ on() {
 	"$lab" sh "$n" -- "$@"
 }
 
+# clustershell fits its tables to a terminal, and prints all columns elsewhere.
+# So a log gets the output of a pseudo-terminal.
 cs() {
-	on "$1" "$O/bin/clustershell" -c "$2"
+	if [ -t 1 ]; then
+		on "$1" "$O/bin/clustershell" -c "$2"
+		return
+	fi
+	NO_COLOR=1 SHELL=/bin/sh lab=$lab script -qec \
+	    "stty cols 100 -onlcr && \"\$lab\" sh $1 -- \"\$O/bin/clustershell\" -c '$2'" /dev/null </dev/null
 }
 
 SRC=$here/../..
@@ -70,7 +103,10 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 say "three machines on one: namespaces, two links each, one shared disk"
-"$lab" up -n 3 --own-mkfs || fail "the lab did not come up"
+installed=
+[ "${KEEP:-}" != 1 ] || installed=--installed
+# In a session of their own, kept nodes outlive this terminal.
+setsid -w "$lab" up -n 3 --own-mkfs $installed || fail "the lab did not come up"
 say "mkfs.gfs -t demo:data -j 3 made the volume"
 for n in alpha beta gamma; do
 	on $n "$O/bin/clustershell" -c "wait quorum 20" || fail "$n is not quorate"
@@ -152,7 +188,7 @@ await() {
 step() {
 	await "$2" "$3" || fail "not seen within 20 s: $1"
 	ms=${found%% *}
-	printf '   +%4d ms  %-16s  %s\n' "$ms" "$1" "${found#* }"
+	row "+$ms ms" "$1" "${found#* }"
 }
 
 step "detected" node 'gamma: lost'
@@ -171,15 +207,14 @@ until [ -s "$dir/again" ]; do
 	sleep 0.05
 done
 again=$((($(cat "$dir/again") - killed) / 1000000))
-printf '   +%4d ms  %-16s  beta: appended to the file that gamma had locked, and fsynced\n' \
-    "$again" "writing again"
+row "+$again ms" "writing again" "beta: appended to the file that gamma had locked, and fsynced"
 [ "$(on alpha cat /srv/data/held)" = "$(printf 'last words\nmine now')" ] ||
     fail "the file that gamma had locked lost something"
 sleep 0.2
 # The longest time between two fsynced writes of alpha after the kill.
 gap=$(awk -v k="$killed" '{ if (p && $1 > k && $1 - p > g) g = $1 - p; p = $1 }
 	END { printf "%d", g / 1000000 }' "$dir/beats")
-printf '             %-16s  alpha, writing its own file all the time, stood still for %d ms at most\n' "" "$gap"
+row "" "" "alpha, writing its own file all the time, stood still for $gap ms at most"
 on alpha pkill -f writer.sh
 wait $writer 2>/dev/null || :
 writer=
@@ -204,7 +239,7 @@ cs alpha "status; fence" || fail "no status"
 echo
 
 say "gamma comes back and mounts"
-"$lab" start gamma || fail "gamma does not start"
+setsid -w "$lab" start gamma || fail "gamma does not start"
 on gamma "$O/bin/clustershell" -c "wait quorum 20" || fail "gamma is not quorate"
 "$lab" mount gamma || fail "gamma cannot mount"
 after=$(on gamma sh -c 'cd /srv/data/dir && sha256sum gamma.*')
