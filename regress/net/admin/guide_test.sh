@@ -86,7 +86,7 @@ take() {
 }
 
 # example [STATUS]: runs the next block.  Its first command must exit with
-# STATUS.  A question gets $ANSWER.
+# STATUS.  A question gets $ANSWER, and the editor is sed with the script $EDIT.
 example() {
 	take
 	: >said
@@ -102,6 +102,11 @@ example() {
 			to=${line##* } line=${line% *}
 			must_each "$who" "mkdir $D/sent && cp ${line#scp } $D/sent"
 			must_each "${to%:*}" "cp -rp $D/sent/. ${to#*:} && rm -r $D/sent"
+			;;
+		*config\ edit)
+			printf '%s\n' 'see [a]pply' 'enter a' | python3 "$SRC/regress/rig/net/terminal.py" 100 \
+			    "$L" sh "$who" -- sh -c "VISUAL='sed -i $EDIT' $line" >"$D/out.$who" ||
+			    fail "$(cat "$D/out.$who")"
 			;;
 		*) must_each "$who" "echo ${ANSWER:-} | { $line; } >$D/out.\$(hostname) 2>&1; [ \$? = ${1:-0} ] ||
 		    ! cat $D/out.\$(hostname)" ;;
@@ -193,6 +198,9 @@ firewall() {
 
 configuration() {
 	section="Change the configuration"
+	EDIT=/failure_timeout/s/2s/3s/ example
+	said "membership.failure_timeout.* failure_timeout: 3"
+	soon_each "$NODES" "grep 'failure_timeout: 3s' $CONF"
 	must alpha "echo 'log: {level: debug}' >>$CONF"
 	must beta "echo 'transport: {dscp: 7}' >>$CONF"
 	example
