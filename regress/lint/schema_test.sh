@@ -18,7 +18,7 @@ compare() {
 	}
 	atf_check -e save:count /usr/bin/python3 "$SRC/regress/lint/schema.py" "$1" "$SCHEMA" \
 	    "$O/regress/conf/confcheck" "$SRC"/README.md "$SRC"/man/*.[578] "$SRC"/conf/*.yaml* \
-	    "$SRC"/regress/conf/*/*.yaml*
+	    "$SRC"/regress/conf/*/*.yaml* "$SRC"/regress/fuzz/corpus/conf/*
 	cat count
 	atf_check test "$(cat count)" -ge "$2"
 }
