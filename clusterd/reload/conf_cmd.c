@@ -450,6 +450,9 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 	ok = conf_diff(from, to, change_row, &a);
 	if (!ok)
 		strlcpy(text, "no memory to compare the files", sizeof(text));
+	else if (a.rows == 0 && is_check && (w->how & RELOAD_TOGETHER) != 0 &&
+	    to->new_spelling != 0 && from->new_spelling == 0 && !is_on_trial(r))
+		return false; /* an older member refuses the spelling alone */
 	else if (a.rows == 0)
 		snprintf(text, sizeof(text), "%s: nothing in it has changed",
 		    name);

@@ -217,6 +217,12 @@ conf_commit_trouble(const struct conf_commit *r, char *text, size_t size)
 			    "this node cannot use the cluster.yaml of %s: "
 			    "%s",
 			    node_name(r->conf, r->refused), r->why);
+		else if (!p->is_0_7 && r->conf->new_spelling != 0)
+			(void)snprintf(text, size,
+			    "%s runs, but stays out, because its version "
+			    "cannot read line %u of cluster.yaml: upgrade "
+			    "clusterd there",
+			    node_name(r->conf, p->node), r->conf->new_spelling);
 		else if (r->was_primary)
 			(void)snprintf(text, size,
 			    "%s runs, but stays out, because it has "

@@ -74,7 +74,10 @@ older_body() {
 	for command in reload 'reload --check' 'reload --confirm 60s' 'config rollback 1'; do
 		refuses spelled "$command"
 	done
-	refuses changed reload
+	# Only the spelling differs here.
+	for command in reload 'reload --check' 'reload --confirm 60s'; do
+		refuses changed "$command"
+	done
 
 	# The older node stays out while the file is in force, and then returns.
 	stop_node gamma
@@ -84,6 +87,7 @@ older_body() {
 	atf_check cmp spelled "$D/beta/cluster.yaml"
 	start_node gamma
 	await_text gamma events 'cannot use the cluster.yaml that .* has: cluster.yaml:6:.*E003'
+	await_text alpha status 'gamma runs, but stays out, .* line 6 of cluster.yaml: upgrade'
 	atf_check cmp debug "$D/gamma/cluster.yaml"
 	reloads basic
 	await_members 3
