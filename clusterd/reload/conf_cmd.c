@@ -441,6 +441,9 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
     const struct conf *from, const struct conf *to, const char *name)
 {
 	const bool is_check = name == r->set->conffile && !is_monitoring(w);
+	/* An older member refuses a new spelling alone. */
+	const bool respelled = is_check && (w->how & RELOAD_TOGETHER) != 0 &&
+	    to->new_spelling != 0 && from->new_spelling == 0 && !is_on_trial(r);
 	struct answer a = { .r = r, .w = w };
 	char text[512];
 	bool ok;
@@ -450,10 +453,7 @@ send_changes(const struct conf_cmd *r, const struct word_reload *w,
 	ok = conf_diff(from, to, change_row, &a);
 	if (!ok)
 		strlcpy(text, "no memory to compare the files", sizeof(text));
-	else if (a.rows == 0 && is_check && (w->how & RELOAD_TOGETHER) != 0 &&
-	    to->new_spelling != 0 && from->new_spelling == 0 && !is_on_trial(r))
-		return false; /* an older member refuses the spelling alone */
-	else if (a.rows == 0)
+	else if (a.rows == 0 && !respelled)
 		snprintf(text, sizeof(text), "%s: nothing in it has changed",
 		    name);
 	else if (is_check && a.costs >= 1U << COST_REFUSED)
@@ -605,7 +605,7 @@ show_conf(const struct conf_cmd *r, const struct word_reload *w)
 		(void)load_revision(r, number, &f, name, sizeof(name), why,
 		    sizeof(why));
 	else {
-		/* Without quorum, a reload changes that part and not the text. */
+		/* A reload without quorum leaves the text as it was. */
 		if ((f.conf = conf_rollback_plain(r->set)) != NULL)
 			conf_take_quorum(f.conf, r->set->conf);
 		snprintf(name, sizeof(name), "the configuration in force%s",

@@ -36,7 +36,8 @@ dangerous_body() {
 	(cd "$SRC" && grep -rlzP --include='*.c' "(?m)^(?!\s*/?\*).*($words)" clusterd fence libgfs shell) |
 	    LC_ALL=C sort >found
 	printf '%s\n' clusterd/config/conf_key.c clusterd/core/show/advice.c \
-	    clusterd/core/show/show_fence.c shell/cmd/commands.c shell/health/health_table.c >allowed
+	    clusterd/core/show/show_fence.c shell/cmd/commands.c shell/health/health_table.c \
+	    shell/ui/help.c >allowed
 	atf_check diff allowed found
 }
 

@@ -135,7 +135,7 @@ load_active(struct edit *e)
 	    path, e->active.errs.e[0].text);
 }
 
-/* Names the copies of earlier edits, and removes those that the file has got. */
+/* Names the copies of earlier edits, and removes those that the file has. */
 static void
 list_old_copies(const struct edit *e)
 {
@@ -192,7 +192,7 @@ make_copy(struct edit *e)
 			      "");
 }
 
-/* The variables are lines of sh(1), as for git; the path is only an argument. */
+/* The variables are lines of sh(1), as for git; the path is an argument. */
 static enum step
 run_editor(struct edit *e)
 {
@@ -361,7 +361,7 @@ restore_file(struct edit *e)
 	return STEP_ASK;
 }
 
-/* After any other error, such as a lost quorum, the text may yet be committed. */
+/* After any other error, such as a lost quorum, the text may yet commit. */
 static bool
 is_refusal(int error, const char *text)
 {

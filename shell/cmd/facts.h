@@ -30,7 +30,7 @@ void	 facts_print_change(FILE *, const char *path, const char *from,
 /* Returns the exit code, or a failure if the output is incomplete. */
 int	 facts_flush(struct shell *, int ex);
 
-/* cmd_config.c: rows for config_print_warnings(); none if the file has errors. */
+/* cmd_config.c: rows for config_print_warnings(); none for an invalid file. */
 struct table *facts_list_warnings(const struct facts_file *);
 
 /* facts_guest.c */

@@ -193,7 +193,7 @@ catch_stops(void (*handler)(int))
 	(void)signal(SIGCONT, handler);
 }
 
-/* Another shell has the terminal during a stop, and may leave it in any mode. */
+/* During a stop, another shell may leave the terminal in any mode. */
 static void
 redraw_after_stop(void)
 {

@@ -69,6 +69,7 @@ node_conf(struct node *n, const struct conf *conf)
 		node_timers_all(n);
 		return;
 	}
+	n->conf_since = n->bus.now;
 	fencing = fencing_revision(n->conf) != fencing_revision(conf);
 	old = malloc(sizeof(*old));
 	ASSERT(old != NULL && conf_node(conf, n->self) != NULL);

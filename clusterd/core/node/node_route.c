@@ -608,8 +608,6 @@ route_note(struct node *n, const struct note *note)
 		handle_storage(n, note);
 		break;
 	case NOTE_REVISE:
-		if (note->revise.conf != NULL)
-			n->conf_since = n->bus.now;
 		node_conf(n, note->revise.conf);
 		break;
 	case NOTE_LEAVE:

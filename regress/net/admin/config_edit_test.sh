@@ -449,7 +449,7 @@ time_left_body() {
 	atf_check -o not-match:trial $CS --json status
 	echo 'log: {level: debug}' >>$F
 	atf_check -o ignore $CS reload --confirm 10m
-	eventually 30 sh -c "$CS --json status | jq -e '.trial[0].left_us < 598000000'" ||
+	eventually 30 sh -c "$CS --json status | jq -en 'inputs | (.trial[0].left_us // 6e8) < 598e6'" ||
 	    atf_fail "the time does not pass: $($CS --json status)"
 	pid=$(cat pid3) && kill "$pid" && gone "$pid" && start_own 3
 	members 3 3
