@@ -48,6 +48,11 @@
  * runner.11  No check or timeout counts while lock_is_blocked().
  * runner.12  A node whose disk is silent takes no service of that volume, and
  *     keeps those that it has.
+ * runner.13  A node waits for a preferred member that is still mounting, for 30
+ *     seconds after it first has quorum and the volumes.  Once it has seen a
+ *     holder, the time counts from its first quorum, so a late mount of its own
+ *     delays no failover.  Registrations and mounts are retried every 5 seconds,
+ *     so the wait covers disks that return 15 seconds apart.
  */
 
 #ifndef RUNNER_INTERNAL_H
@@ -248,6 +253,7 @@ struct service {
 	bool		 steady;	/* active in two probes in a row */
 	uint64_t	 chosen_command; /* in force when it last locked */
 	uint64_t	 entered_at;	/* of the state */
+	uint64_t	 waits_since;	/* runner.13; 0: not yet */
 	uint64_t	 task_at, deadline;
 	uint64_t	 asked_at;	/* of the oldest unanswered probe */
 	uint64_t	 blocked_at;	/* a start or stop has last waited */

@@ -795,6 +795,16 @@ take_step(struct service *s, const struct service_place *p, bool chosen)
 		advance_spare(s, chosen);
 }
 
+/* runner.13 */
+static void
+note_wait_start(struct service *s, const struct service_place *p)
+{
+	if (p->holder != NULL)
+		s->waits_since = runner.quorate_since;
+	else if (s->waits_since == 0 && runner.view.quorate && has_volumes(s))
+		s->waits_since = runner.now;
+}
+
 void
 service_advance(struct service *s)
 {
@@ -822,8 +832,9 @@ service_advance(struct service *s)
 		failover_settle(s, &place);
 		service_expire_failure(&s->report, &place, &s->timers,
 		    runner.now);
+		note_wait_start(s, &place);
 		chosen = service_is_chosen(self, &place, &s->timers, runner.now,
-		    runner.now - runner.quorate_since);
+		    runner.now - s->waits_since);
 		if (s->wish.verb == WISH_STOP)
 			chosen = pause_may_lock(s, self, &place);
 		chosen &= runner.view.quorate && s->probed && !s->guard.awaited;

@@ -18,7 +18,7 @@
 #include "volumes_internal.h"
 
 #define JOIN_US	  UINT64_C(2000000) /* lets the node join first */
-#define RETRY_US  UINT64_C(30000000)
+#define RETRY_US  UINT64_C(5000000) /* runner.13 */
 #define SCAN_US	  UINT64_C(50000)
 #define SEARCH_US UINT64_C(3000000)
 #define USERS_US  UINT64_C(10000000)

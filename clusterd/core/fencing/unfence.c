@@ -61,7 +61,7 @@
 #include "unfence.h"
 
 #define AGAIN_US    UINT64_C(1000000)
-#define AGAIN_MAX   30
+#define AGAIN_MAX   5 /* services wait only 30 s for a late mount */
 #define UNFENCE_REQ (UINT32_C(1) << 30)
 
 struct unfence {

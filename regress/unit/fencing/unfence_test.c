@@ -219,7 +219,7 @@ ATF_TC_BODY(until_it_works, tc)
 		ATF_CHECK_STREQ("no disk", unfence_why(u, &device));
 		unfence_timer(u, &bus);
 		ATF_CHECK_EQ(0, out.n);
-		ATF_CHECK(unfence_deadline(u) <= bus.now + 30 * SECOND);
+		ATF_CHECK(unfence_deadline(u) <= bus.now + 5 * SECOND);
 		bus.now = unfence_deadline(u);
 		notify(u, NOTE_WEDGE, 0, false);
 		unfence_timer(u, &bus);
