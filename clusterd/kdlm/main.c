@@ -191,6 +191,7 @@ main(int argc, char *argv[])
 	if (!o.child)
 		log_init("clusterd-kdlm", true, o.verbose);
 	read_conf(o.file, o.link);
+	proc_prompt(); /* the parent kills a late clusterd-kdlm */
 	kdlm_begin(o.socket, parent, find_address);
 	for (;;) {
 		kdlm_poll();
