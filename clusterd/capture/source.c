@@ -138,10 +138,10 @@ open_device(struct tap *t, uint16_t port, char *why, size_t size)
 		snprintf(why, size, "%s: %s", t->device, text);
 		return false;
 	}
-	pcap_set_snaplen(t->pcap, SNAP_BYTES);
-	pcap_set_timeout(t->pcap, RETIRE_MS);
-	pcap_set_buffer_size(t->pcap, RING_BYTES);
-	rc = pcap_activate(t->pcap);
+	if ((rc = pcap_set_snaplen(t->pcap, SNAP_BYTES)) == 0 &&
+	    (rc = pcap_set_timeout(t->pcap, RETIRE_MS)) == 0 &&
+	    (rc = pcap_set_buffer_size(t->pcap, RING_BYTES)) == 0)
+		rc = pcap_activate(t->pcap);
 	if (rc < 0) {
 		snprintf(why, size, "%s: cannot capture packets: %s", t->device,
 		    rc == PCAP_ERROR ? pcap_geterr(t->pcap) :
