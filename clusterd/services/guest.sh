@@ -36,10 +36,12 @@ fail() {
 # --- libvirt -----------------------------------------------------------------
 
 # ask_at URI SECONDS WORD...: runs virsh, and sets answer.  0 means no timeout.
+# Returns 137 after a timeout, for which uutils and GNU's before 9.1 have 124.
 ask_at() {
 	_uri=$1 _seconds=$2
 	shift 2
-	answer=$(timeout --foreground -s KILL "$_seconds" virsh -q -c "$_uri" "$@" 2>&1)
+	answer=$(timeout --foreground -s KILL "$_seconds" virsh -q -c "$_uri" "$@" 2>&1) ||
+	    return $(($? == 124 ? 137 : $?))
 }
 
 ask() {

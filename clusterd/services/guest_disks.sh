@@ -95,12 +95,14 @@ note_disks() {
 
 # write_record XML: guest_disks.3.  The XML of this boot must be as durable as the
 # record.  Readers ignore the remains of a longer record until the truncation.
+# With uutils, a sync without -d waits for every file system of the host, and timeout
+# cannot send SIGKILL to a process group.
 write_record() {
 	flock 7 && record=$(cat "$state/disks") && print_sealed >"$state/sealed" || return
 	# shellcheck disable=SC2016 # a script
-	_why=$(timeout -s KILL 5 sh -ec '
+	_why=$(timeout 5 sh -ec '
 	    [ -e "$2/changed" ] || ! cmp -s "$2/sealed" "$1.disks" || exit 0
-	    [ ! -e "$1" ] || sync "$1"
+	    [ ! -e "$1" ] || sync -d "$1"
 	    if [ -f "$1.disks" ]; then
 		dd if="$2/sealed" of="$1.disks" bs=1M oflag=nofollow conv=notrunc,fsync status=none
 		dd if=/dev/null of="$1.disks" bs=1 oflag=nofollow seek="$(wc -c <"$2/sealed")" status=none
@@ -109,8 +111,11 @@ write_record() {
 		dd if="$2/sealed" of="$1.disks.new" conv=excl,fsync status=none
 		mv -T "$1.disks.new" "$1.disks"
 	    fi
-	    sync "${1%/*}/"' sh "$1" "$state" 2>&1) || {
-		[ $? = 137 ] || printf %s "$1.disks cannot be written: ${_why##*: }" >"$state/unwritten"
+	    sync -d "${1%/*}/"' sh "$1" "$state" 2>&1) || {
+		case $? in
+		124 | 137) ;; # a timeout
+		*) printf %s "$1.disks cannot be written: ${_why##*: }" >"$state/unwritten" ;;
+		esac
 		return 1
 	}
 	flock 8 && [ "$record" = "$(cat "$state/disks")" ] && rm -f "$state/changed" "$state/unwritten"

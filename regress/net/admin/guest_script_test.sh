@@ -626,7 +626,60 @@ failover_body() {
 	atf_check timeout 60 sh -c "until test -s '$scope/cgroup.kill'; do sleep 0.1; done"
 }
 
+# The mocks record the calls that would block with uutils.  timeout passes a mock's
+# status on, so "exit 124" is a timeout of uutils, and "exit 137" one of GNU's.
+write_coreutils() {
+	cat >bin/sync <<-EOF
+	#!/bin/sh
+	[ "\$1" = -d ] || echo "sync \$*" >>$PWD/blocking
+	echo sync >>$PWD/calls
+	. $PWD/on.sync
+	EOF
+	cat >bin/timeout <<-EOF
+	#!/bin/sh
+	[ "\$1 \$2" != '-s KILL' ] || echo "timeout \$1 \$2" >>$PWD/blocking
+	exec $(command -v timeout) "\$@"
+	EOF
+	chmod 755 bin/sync bin/timeout
+	touch on.sync blocking
+}
+
+atf_test_case record_calls
+record_calls_body() {
+	prepare
+	write_coreutils
+	atf_check "$GUEST" start web-1
+	switch_disk top
+	has_called 2 sync
+	atf_check cat blocking
+}
+
+atf_test_case timeouts
+timeouts_body() {
+	prepare
+	write_coreutils
+	atf_check "$GUEST" start web-1
+	for code in 137 124; do
+		echo "exit $code" | tee on.list on.domblkerror >on.sync
+		is_refused 'has not answered in [0-9]+ seconds'
+
+		# qemu begins to hang between the two looks at its monitor.
+		: >calls
+		echo 'grep -q ^domblkerror calls && echo "occupied (10.1s)" || echo ok' >on.domcontrol
+		atf_check -s exit:16 -e match:'does not answer' "$GUEST" watch web-1 free
+		rm on.list on.domblkerror on.domcontrol
+
+		point booted "top$code"
+		"$GUEST" watch web-1 free || :
+		atf_check -o match:'waits for the volume' cat $STATE/unwritten
+	done
+	echo 'echo "error: no socket"; exit 1' >on.list
+	is_refused 'start its daemon \(no socket\)'
+}
+
 atf_init_test_cases() {
+	atf_add_test_case record_calls
+	atf_add_test_case timeouts
 	atf_add_test_case failover
 	atf_add_test_case record
 	atf_add_test_case record_eighth
