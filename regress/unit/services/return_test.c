@@ -276,7 +276,7 @@ CASE(failed_mount)
 	AWAIT(WAIT_US - DISKS_US - MOUNT_US + START_US, count_on(BETA) == 2);
 }
 
-/* The preferred node never mounts.  The spare mounts just before the failover. */
+/* alpha never mounts, and gamma mounts just before the failover. */
 static void
 fail_over_to_third(void)
 {
