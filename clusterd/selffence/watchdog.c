@@ -225,8 +225,9 @@ watchdog_system(void)
 
 static const char use_disk[] = "use driver: disk";
 static const char load_driver[] =
-    "load the driver of the board's watchdog, such as iTCO_wdt, sp5100_tco or "
-    "wdat_wdt; without one use driver: disk";
+    "load the driver of the board's watchdog (iTCO_wdt, sp5100_tco, wdat_wdt), "
+    "at boot by  ExecCondition=-modprobe DRIVER  in a drop-in of "
+    "clusterd.service; without one use driver: disk";
 
 /*
  * The controller forgets the timer when it restarts, and the driver extends the

@@ -173,6 +173,7 @@ ATF_TC_BODY(ipmi, tc)
 	ATF_REQUIRE_EQ(0, unlink("machine" CLASS "identity"));
 	ATF_CHECK(!watchdog_suitable(&t.system, PATH, &f));
 	ATF_CHECK_MSG(strstr(f.fix, "ipmi") == NULL, "%s", f.fix);
+	ATF_CHECK_MATCH("ExecCondition=-modprobe DRIVER.*driver: disk$", f.fix);
 	put("/sys/module/ipmi_watchdog/parameters/timeout", "10\n");
 	refused("IPMI controller", "unload ipmi_watchdog");
 	/* sysfs describes the board's watchdog, but the device is IPMI's. */
