@@ -46,8 +46,8 @@ start NODES; or, if these nodes are surely off: quorum (override|unblock) => sta
 start every node that is off, FACT; or, if all other nodes are surely off: quorum override => start | force override
 start clusterd on NODES; if it runs, open UDP port FACT => start \1 | repair network
 on NODE: systemctl status clusterd; if it runs, open UDP port FACT => start \1 | repair network
-open UDP port [0-9]+ in the firewall of FACT(; or see health there)? => repair network
-switch NODE on if it is off, and start clusterd there => start \1
+wait for the failure timeout, and if this lasts, open UDP port [0-9]+ in the firewall of FACT(; or see health there)? => repair network
+switch NODE on if it is off; if clusterd has stopped there and does not start, reboot it => start \1
 FACT, and may be using the volumes: repair the network, or start NODES; this node then rejoins; if that is impossible, see: why quorum => repair network | start \1 | read why quorum
 only if you have verified that NODES (is|are) off, type: quorum (override|unblock) => force \3 \1
 first bring the missing voters back; see: quorum => start
@@ -79,6 +79,7 @@ on NODE: systemctl restart clusterd => restart \1
 node NODE standby; then restart clusterd there, and resume the node => restart \1
 
 # Volumes.
+if this lasts, and another node can still write to the volume, type there: fence NODE => none
 (clustershell|volume [a-z]+ was unmounted; type:) (mount [a-z]+) => type \2
 restart these programs => none
 (mount.gfs /FACT|unmount it, and mount it as before) => storage
@@ -86,7 +87,7 @@ restart these programs => none
 wait, or run gfs thaw on that node => none
 "fs" names the process; continue it, or kill it and mount again => storage
 (uncover the mount|allow CAP_DAC_READ_SEARCH|continue or kill that gfs-prober).* => storage
-run: echo .*; # for later (logins|connections), FACT => storage
+first turn off any array cache without a battery; run: echo .*; # for later (logins|connections), FACT => storage
 add space to the array, or make the disk writable => storage
 remove the cause.*, then (mount it|write the file) again.* => storage
 remove files, or enlarge the disk and run: gfs grow FACT => storage
@@ -96,11 +97,12 @@ EOF
 
 # These may precede a step.
 HINTS='check that no firewall drops UDP port [0-9]+|[^;]*: compare the key files'
+HINTS="$HINTS|guests with failover: reservation may be paused"
 HINTS="$HINTS|(start the witness, or )?restore access to (it|the quorum disk)"
 
 # look_up_advice SOURCE TEXT: sets $responses, with a line for each alternative.
 look_up_advice() {
-	responses=$(printf '%s\n' "$2" | sed -E "s/^($HINTS); (otherwise )?//" |
+	responses=$(printf '%s\n' "$2" | sed -E "s/^(($HINTS); (otherwise )?)+//" |
 	    sed -En -f "$work/responses.sed" | sed 's/,//g; s/ | /\n/g')
 	[ -n "$responses" ] || fail "the table in advice.sh lacks this advice of $1: $2"
 }

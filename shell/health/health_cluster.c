@@ -63,7 +63,8 @@ only_standby_missing(const struct health *h)
 /*
  * next holds the advice to start the node (NULL: any node); adds that a
  * firewall may block it.  Returns true if the node is known to run; next then
- * names only the firewall.
+ * names only the firewall, after a wait: a node ignores our new daemon until it
+ * has lost the old one.
  */
 static bool
 suggest_firewall(const struct health *h, const char *node, char *next,
@@ -79,7 +80,9 @@ suggest_firewall(const struct health *h, const char *node, char *next,
 		if (num(&r, "unreached") == 0 ||
 		    (node != NULL && !is(&r, "node", node)))
 			continue;
-		snprintf(next, size, "open UDP port %llu in the firewall of %s",
+		snprintf(next, size,
+		    "wait for the failure timeout, and if this lasts, open UDP port "
+		    "%llu in the firewall of %s",
 		    port, str(&r, "node"));
 		return true;
 	}
@@ -120,7 +123,8 @@ quorum_fragile(struct health *h)
 	if (!suggest_firewall(h, NULL, next, sizeof(next)) &&
 	    find_node_in_state(h, "fenced", &r))
 		snprintf(next, sizeof(next),
-		    "switch %s on if it is off, and start clusterd there",
+		    "switch %s on if it is off; if clusterd has stopped there "
+		    "and does not start, reboot it",
 		    str(&r, "node"));
 	/* An operator may just be switching a lost node off. */
 	health_report(h, "", 0,

@@ -50,16 +50,24 @@ engine_late(struct health *h)
 		    (unsigned long long)limit / 1000);
 }
 
+/* The failover of a path looks the same, and a fence can end quorum. */
 void
 fs_silent(struct health *h)
 {
+	char next[255] = "fs";
 	struct row r;
 	unsigned i;
 
+	if (health_guard_restart(h, "")[0] == '\0' &&
+	    only_row(h, A_STATUS, &r) && num(&r, "nodes_up") > 1)
+		(void)snprintf(next, sizeof(next),
+		    "if this lasts, and another node can still write to the "
+		    "volume, type there: fence %s",
+		    str(&r, "node"));
 	for (i = 0; row_at(h, A_FS, i, &r); i++)
 		if (num(&r, "disk_silent_us") != 0)
 			health_report(h, str(&r, "fs"),
-			    num(&r, "disk_silent_us"), "fs",
+			    num(&r, "disk_silent_us"), next,
 			    "disk %s of %s does not answer", str(&r, "device"),
 			    str(&r, "mount"));
 }

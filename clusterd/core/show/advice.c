@@ -124,6 +124,15 @@ advice_get_standing(const struct node *nd)
 	    STANDING_WHOLE;
 }
 
+bool
+advice_pauses_guests(const struct node *nd)
+{
+	for (unsigned i = 0; i < nd->conf->nservices; i++)
+		if (nd->conf->services[i].failover == FAILOVER_RESERVATION)
+			return true;
+	return false;
+}
+
 /* advice.2.  Without the winner's key, the array may have forgotten all. */
 static void
 name_winner(const struct node *nd, char *text, size_t size)
@@ -304,6 +313,16 @@ describe_fence(const struct node *nd, uint16_t node, bool rival, char *text,
 		    first, name, name);
 }
 
+/* A step says DISK if the fault may be on any of several volumes. */
+static const char *
+describe_disks(const struct next_step *s)
+{
+	return s->device->driver == DRIVER_RESERVATION &&
+		strcmp(s->disk, "DISK") == 0 ?
+	    ", for the disk of each volume" :
+	    "";
+}
+
 static void
 describe_registration(const struct node *nd, const struct next_step *s,
     char *text, size_t size)
@@ -318,8 +337,9 @@ describe_registration(const struct node *nd, const struct next_step *s,
 		    "when all members have keys, the same with %s; ",
 		    driver ? "reserve" : "-R -T 5 -K in place of -I -S");
 	(void)snprintf(text, size,
-	    "on %s, while it is up: %s; %sthen: fence test %s",
-	    show_name(nd, s->node), command, reserve, s->device->name);
+	    "on %s, while it is up%s: %s; %sthen: fence test %s",
+	    show_name(nd, s->node), describe_disks(s), command, reserve,
+	    s->device->name);
 }
 
 void
@@ -349,10 +369,10 @@ advice_decide_step(const struct node *nd, struct next_step s, char *text,
 	} else if (s.kind == STEP_RESERVE) {
 		(void)snprintf(text, size,
 		    "only when clusterd-reserve register has succeeded on each "
-		    "member, with all paths up, on %s: clusterd-reserve reserve "
+		    "member, with all paths up%s, on %s: clusterd-reserve reserve "
 		    "%s %u %s; then: fence test %s",
-		    show_name(nd, s.node), nd->conf->cluster, s.node, s.disk,
-		    s.device->name);
+		    describe_disks(&s), show_name(nd, s.node),
+		    nd->conf->cluster, s.node, s.disk, s.device->name);
 	} else if (standing == STANDING_VOTER_MISSING) { /* advice.5 */
 		(void)snprintf(text, size, "first bring %s back; then: health",
 		    list_voters(nd, false, names) > 0 ? names :

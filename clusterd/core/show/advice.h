@@ -42,4 +42,8 @@ enum node_standing advice_get_standing(const struct node *);
 void	 advice_decide_step(const struct node *, struct next_step, char *text,
 	    size_t size);
 
+#define ADVICE_PAUSED "guests with failover: reservation may be paused"
+/* Can the loss of quorum pause a guest of this cluster? */
+bool	 advice_pauses_guests(const struct node *);
+
 #endif /* CORE_ADVICE_H */

@@ -395,8 +395,9 @@ void
 show_firewall(const struct node *nd, const char *deaf, char *text, size_t size)
 {
 	snprintf(text, size,
-	    "open UDP port %u in the firewall of %s: clusterd runs there, but "
-	    "does not hear this node; or see health there",
+	    "wait for the failure timeout, and if this lasts, open UDP port %u in "
+	    "the firewall of %s: clusterd runs there, but does not hear this "
+	    "node; or see health there",
 	    nd->conf->port, deaf);
 }
 
@@ -454,6 +455,8 @@ show_quorum(struct show *s)
 		strlcat(missing, show_name(nd, q.missing.v[i]),
 		    sizeof(missing));
 	}
+	if (!quorate && advice_pauses_guests(nd))
+		(void)strlcat(why, "; " ADVICE_PAUSED, sizeof(why));
 	advice_decide_step(nd, (struct next_step){ .kind = STEP_QUORUM },
 	    restore, sizeof(restore));
 	quorum_options(nd->quorum, options, sizeof(options));

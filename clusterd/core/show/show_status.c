@@ -110,7 +110,7 @@ status_disk(const struct node *nd, struct advice *a)
 		if (m[i].state.silent != 0)
 			snprintf(a->next, sizeof(a->next),
 			    "disk %s of %s has not answered for %.0f s: check "
-			    "its cables, its path and the kernel's log",
+			    "its cables, its path and the kernel's log; see: health",
 			    m[i].state.device, m[i].dir,
 			    (double)m[i].state.silent / 1e6);
 }
@@ -272,6 +272,18 @@ status_quorum(const struct node *nd, struct advice *a)
 		strlcpy(a->next, text, sizeof(a->next));
 	else if (a->next[0] == '\0' && show_unreached(nd, text, sizeof(text)))
 		show_firewall(nd, text, a->next, sizeof(a->next));
+}
+
+/* The note is left out if the field would cut the step. */
+static void
+status_guests(const struct node *nd, struct advice *a)
+{
+	char text[256]; /* of a field */
+
+	if (advice_pauses_guests(nd) &&
+	    (size_t)snprintf(text, sizeof(text), ADVICE_PAUSED "; %s",
+		a->next) < sizeof(text))
+		(void)strlcpy(a->next, text, sizeof(a->next));
 }
 
 static void
@@ -477,6 +489,8 @@ show_status(struct show *s)
 	status_trial(nd, &a);
 	status_planned(nd, &a);
 	status_edited(nd, &a);
+	if (!quorate)
+		status_guests(nd, &a);
 	status_lockspaces(s);
 	status_mounts(s);
 	ROW(s,

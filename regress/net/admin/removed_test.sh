@@ -127,9 +127,9 @@ firewall_body() {
 	done
 	await_text gamma status 'next  *check that no firewall drops UDP port 5600'
 	await_text gamma health 'next: check that no firewall drops UDP port 5600'
-	await_text alpha status 'next  *open UDP port 5600 in the firewall of gamma'
+	await_text alpha status 'next  *wait for the failure timeout, and if this lasts, open UDP port 5600 in the firewall of gamma'
 	no_override
-	await_text alpha health 'gamma runs, .*next: open UDP port 5600 in the firewall of gamma'
+	await_text alpha health 'gamma runs, .*next: wait for the failure timeout, and if this lasts, open UDP port 5600 in the firewall of gamma'
 }
 firewall_cleanup() { cleanup; }
 

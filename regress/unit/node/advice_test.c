@@ -240,8 +240,52 @@ ATF_TC_BODY(test_beside_fence, tc)
 	site_free(s);
 }
 
+ATF_TC_WITHOUT_HEAD(each_disk);
+ATF_TC_BODY(each_disk, tc)
+{
+	char text[LONG];
+
+	start(configure(THREE, true));
+	for (unsigned k = STEP_REGISTER; k <= STEP_RESERVE;
+	     k += STEP_RESERVE - STEP_REGISTER) {
+		advice_decide_step(s->m[0].node,
+		    (struct next_step){ k, s->m[0].id,
+			s->m[0].node->conf->devices, "DISK", true },
+		    text, sizeof(text));
+		ATF_CHECK_MATCH("for the disk of each volume.* DISK;", text);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(paused_guests);
+ATF_TC_BODY(paused_guests, tc)
+{
+	static const char note[] =
+	    "guests with failover: reservation may be paused";
+
+	for (unsigned pauses = 0; pauses < 2; pauses++) {
+		struct conf *c = configure(THREE, true);
+
+		ATF_REQUIRE(
+		    (c->services = calloc(1, sizeof(*c->services))) != NULL);
+		c->nservices = 1;
+		c->services[0] = (struct conf_service){ .name = "web",
+			.failover =
+			    pauses ? FAILOVER_RESERVATION : FAILOVER_POWER };
+		start(c);
+		ATF_CHECK(!shows(0, show_status, note) &&
+		    !shows(0, show_quorum, note));
+		site_off(s, BIT(1) | BIT(2));
+		site_run(s, PATIENCE);
+		ATF_CHECK_EQ(pauses, shows(0, show_status, note));
+		ATF_CHECK_EQ(pauses, shows(0, show_quorum, note));
+		ATF_CHECK(shows(0, show_status, "quorum override"));
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, each_disk);
+	ATF_TP_ADD_TC(tp, paused_guests);
 	ATF_TP_ADD_TC(tp, three);
 	ATF_TP_ADD_TC(tp, race);
 	ATF_TP_ADD_TC(tp, voteless);

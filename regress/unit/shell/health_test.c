@@ -48,7 +48,7 @@ add_row(struct table **t, const char *text)
 
 /* The rows of a healthy cluster of three nodes. */
 static const char *const healthy_rows[A_MAX] = {
-	[A_STATUS] = "stop_us=20000|mounts_text=|nodes_up=3",
+	[A_STATUS] = "node=alpha|stop_us=20000|mounts_text=|nodes_up=3",
 	[A_TOLERANCE] = "survives=1|witness_version=current",
 	[A_ADVICE] = "standing=whole|before_restart=|way_out=",
 	[A_NODES] = SELF,
@@ -202,6 +202,10 @@ static const struct {
 	    "beta was fenced", "fence history", 60000000 },
 	{ "NODE_HELD", ABSENT("held"), { { .row = NULL } }, "beta", "events",
 	    0 },
+	{ "NODE_ABSENT", ABSENT("absent") "|unreached=1|port=5600",
+	    { { .row = NULL } }, "receives nothing",
+	    "wait for the failure timeout, and if this lasts, open UDP port 5600",
+	    0 },
 	{ "NODE_ABSENT", ABSENT("joining"), { { .row = NULL } }, "not a member",
 	    "on beta: systemctl status clusterd", 0 },
 	{ "QUORUM_FRAGILE", ABSENT("absent"),
@@ -211,7 +215,10 @@ static const struct {
 	{ "QUORUM_FRAGILE", ABSENT("fenced"),
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
-	    "2 of 3 votes", "switch beta on", 0 },
+	    "2 of 3 votes",
+	    "switch beta on if it is off; if clusterd has stopped there and "
+	    "does not start, reboot it",
+	    0 },
 	{ "QUORUM_FRAGILE", ABSENT("lost"),
 	    { { A_QUORUM,
 		"quorate=1|votes=2|expected=3|needed=2|missing=beta" } },
@@ -287,7 +294,12 @@ static const struct {
 	    { { A_FS,
 		"fs=data|mount=/srv/data|device=/dev/sdb|"
 		"disk_silent_us=9000000" } },
-	    "disk /dev/sdb of /srv/data", "fs", 9000000 },
+	    "disk /dev/sdb of /srv/data",
+	    "can still write to the volume, type there: fence alpha", 9000000 },
+	{ "FS_SILENT", BETA,
+	    { { A_FS, "fs=data|device=/dev/sdb|disk_silent_us=9000000" },
+		{ A_ADVICE, "before_restart=first bring gamma back" } },
+	    "disk /dev/sdb", "fs", 9000000 },
 	{ "FS_WITHDRAWN", BETA,
 	    { { A_FAULTS,
 		"fs=data|mount=/srv/data|since_us=7|"
