@@ -20,6 +20,9 @@
 /* Other releases read the names from these beginnings of a cause. */
 #define ISCSI_CAUSE(session, disk) "iSCSI " session " of disk " disk
 #define NVME_CAUSE(controller)	   "NVMe controller " controller
+/* Queueing hides a restart of the array, in which such a cache loses writes. */
+#define CACHE_FIRST "first turn off any array cache without a battery; "
+#define DEBIAN_UNIT "/lib/systemd/system/open-iscsi.service"
 
 /* A multipath map has one target. */
 struct table {
@@ -162,6 +165,7 @@ disk_queue_find_limit(const char *sysfs, dev_t dev, char cause[QUEUE_CAUSE])
 	return cause[0] != '\0';
 }
 
+/* Unless its unit is active, Debian does not log out, and a shutdown hangs. */
 void
 disk_queue_advise(const char *cause, char remedy[QUEUE_REMEDY])
 {
@@ -170,18 +174,23 @@ disk_queue_advise(const char *cause, char remedy[QUEUE_REMEDY])
 	if (sscanf(cause, ISCSI_CAUSE("%31[a-z0-9]", "%31[0-9:]"), name, disk) >
 	    0)
 		(void)snprintf(remedy, QUEUE_REMEDY,
+		    CACHE_FIRST
 		    "run: echo off >/sys/class/iscsi_session/%s/recovery_tmo; "
-		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; # for later "
-		    "logins, add the udev rule for replacement_timeout in "
-		    "clusterd-admin(7)",
-		    name, disk);
+		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; %s# for "
+		    "later logins, see clusterd-admin(7)",
+		    name, disk,
+		    access(DEBIAN_UNIT, F_OK) == 0 ?
+			"systemctl start open-iscsi; " :
+			"");
 	else if (sscanf(cause, NVME_CAUSE("%31[a-z0-9]"), name) > 0)
 		(void)snprintf(remedy, QUEUE_REMEDY,
+		    CACHE_FIRST
 		    "run: echo -1 | tee /sys/class/nvme/%s/*_tmo; # for later "
 		    "connections, give nvme connect --ctrl-loss-tmo=-1",
 		    name);
 	else
 		(void)strlcpy(remedy,
+		    CACHE_FIRST
 		    "set \"no_path_retry queue\" in the section overrides of "
 		    "multipath.conf; then run: multipathd reconfigure",
 		    QUEUE_REMEDY);

@@ -416,11 +416,16 @@ static const struct condition table[] = {
 	    "away. Such a write ends the mount, and the node needs a fence or "
 	    "a reboot. The check misses a number in no_path_retry, and the "
 	    "timeouts of Fibre Channel, SAS and hypervisors.",
-	    { "A multipath map lacks the feature queue_if_no_path.",
+	    { "A multipath map lacks the feature queue_if_no_path. Only the "
+	      "plans of \"cluster create\" and \"cluster add\" also find a "
+	      "number in no_path_retry.",
 		"An iSCSI disk without multipath, or a controller of NVMe over "
 		"Fabrics, has its default timeouts." },
-	    { "Set \"no_path_retry queue\" in multipath.conf, also for a "
-	      "single path, and run \"multipathd reconfigure\".",
+	    { "First turn off any cache of the array that has no battery. "
+	      "Queueing hides a restart of the array, so such a cache would "
+	      "lose acknowledged writes without an error.",
+		"Set \"no_path_retry queue\" in multipath.conf, also for a "
+		"single path, and run \"multipathd reconfigure\".",
 		"Without multipath, run the commands that \"health\" prints, and "
 		"make them last: see WHEN PATHS TO THE DISK FAIL in "
 		"clusterd-admin(7)." } },
@@ -579,6 +584,8 @@ static const struct condition table[] = {
 		"It has a different key or cluster.yaml: \"links\" shows "
 		"what is rejected from each node." },
 	    { "Start clusterd there, and read its log.",
+		"After a restart of this node, wait for the failure timeout: "
+		"the other node may still wait for the old daemon.",
 		"If the node is permanently gone, remove it from "
 		"cluster.yaml(5), then \"reload\"." } },
 	{ "NODE_AWAY", SEV_WARNING, SCOPE_CLUSTER, check_node_away,

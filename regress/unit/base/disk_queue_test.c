@@ -9,12 +9,14 @@
 #include <sys/sysmacros.h>
 
 #include <atf-c.h>
+#include <fcntl.h>
 
 #include "host/disk_queue.h"
 #include "regress/rig/sh.h"
 
-#define RECOVERY "class/iscsi_session/session3/recovery_tmo"
-#define DISK	 "class/scsi_disk/2:0:0:1"
+#define RECOVERY    "class/iscsi_session/session3/recovery_tmo"
+#define DISK	    "class/scsi_disk/2:0:0:1"
+#define CACHE_FIRST "^first turn off any array cache without a battery; "
 
 static char cause[QUEUE_CAUSE];
 
@@ -42,7 +44,10 @@ follow_remedy(void)
 
 	disk_queue_advise(cause, remedy);
 	atf_utils_create_file("remedy", "%s\n", remedy);
-	expect_after("sed 's/^run: //; s|/sys/||g' remedy | sh -e", "");
+	ATF_CHECK_MATCH(CACHE_FIRST, remedy);
+	expect_after("{ echo 'systemctl() { :; }'; "
+		     "sed 's/.*; run: //; s|/sys/||g' remedy; } | sh -e",
+	    "");
 }
 
 static void
@@ -114,14 +119,39 @@ ATF_TC_BODY(texts, tc)
 
 	disk_queue_advise("map dm-0 lacks queue_if_no_path", remedy);
 	ATF_CHECK(strstr(remedy, "no_path_retry queue") != NULL);
+	ATF_CHECK_MATCH(CACHE_FIRST, remedy);
 	disk_queue_advise("iSCSI session123456 of disk 123456:0:0:16383$(id)",
 	    remedy);
 	ATF_CHECK(strchr(remedy, '$') == NULL);
 	ATF_CHECK(strstr(remedy, "clusterd-admin(7)") != NULL);
 }
 
+ATF_TC(debian_unit);
+ATF_TC_HEAD(debian_unit, tc)
+{
+	atf_tc_set_md_var(tc, "require.user", "root");
+}
+ATF_TC_BODY(debian_unit, tc)
+{
+	static const char longest[] =
+	    "iSCSI session123456 of disk 123456:0:0:16383";
+	char with[QUEUE_REMEDY], without[QUEUE_REMEDY];
+	const int root = open("/", O_RDONLY | O_CLOEXEC);
+
+	run_shell(
+	    "mkdir -p lib/systemd/system; : >lib/systemd/system/open-iscsi.service");
+	ATF_REQUIRE(root != -1 && chroot(".") == 0);
+	disk_queue_advise(longest, with);
+	ATF_REQUIRE(chroot("lib") == 0);
+	disk_queue_advise(longest, without);
+	ATF_REQUIRE(fchdir(root) == 0 && chroot(".") == 0);
+	ATF_CHECK_MATCH("; systemctl start open-iscsi; # .*admin.7.$", with);
+	ATF_CHECK_MATCH("max_retries; # .*admin.7.$", without);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, debian_unit);
 	ATF_TP_ADD_TC(tp, iscsi);
 	ATF_TP_ADD_TC(tp, layers);
 	ATF_TP_ADD_TC(tp, nvme);
