@@ -239,13 +239,14 @@ check_volumes() {
 		grep -q '\.driver=reservation$' "$tmp/conf" || continue
 		on 1 probe "$(setting cluster)" "$(setting "nodes.$new.id")" "$(fact 1 added.device)"
 		! has 1 unreserved || die "$new cannot be fenced: $(fact 1 unreserved)"
+		[ -n "$joined" ] || check_one_path 1 added "$path"
 	done
 }
 
 # step_peek PATH OFFSET LENGTH
 step_peek() {
 	read_disk "$1" none
-	timeout 60 dd if="$device" of="$tmp/block" iflag=direct,skip_bytes skip="$2" bs="$3" count=1 status=none ||
+	timeout 60 "$DD" if="$device" of="$tmp/block" iflag=direct,skip_bytes skip="$2" bs="$3" count=1 status=none ||
 	    die "$1 cannot be read: check the disk and its paths"
 	say "block=$(checksum "$tmp/block")"
 }
@@ -253,12 +254,12 @@ step_peek() {
 # change_scribble FOLDER ROUND: makes the file PROOF, and later overwrites it.
 change_scribble() {
 	if [ "$2" = 1 ]; then
-		change_unscribble "$1" && timeout 60 dd if=/dev/null of="$1/$PROOF" conv=excl status=none || return
+		change_unscribble "$1" && timeout 60 "$DD" if=/dev/null of="$1/$PROOF" conv=excl status=none || return
 		# With journaled data, fsync would write only to the journal.
 		chattr -j "$1/$PROOF" 2>/dev/null
 	fi
 	head -c 16384 /dev/urandom >"$tmp/random" &&
-	    timeout 60 dd if="$tmp/random" of="$1/$PROOF" bs=16384 oflag=nofollow,nonblock conv=notrunc,fsync status=none &&
+	    timeout 60 "$DD" if="$tmp/random" of="$1/$PROOF" bs=16384 oflag=nofollow,nonblock conv=notrunc,fsync status=none &&
 	    gfs map "$1/$PROOF" >"$tmp/map" && length=$(stat -f -c %S "$1") ||
 	    die "$1/$PROOF cannot be written: see \"clustershell why fs\", and df"
 	truncate -s "$length" "$tmp/random"

@@ -248,6 +248,9 @@ choose_settings() {
 		on "$h" probe "$cluster" "$h" "$disk"
 		! has "$h" unreserved || unreserved=${unreserved:-"$(name_of "$h"): $(fact "$h" unreserved)"}
 	done
+	for h in $nodes; do
+		[ -n "$unreserved" ] || check_one_path "$h" data "$disk"
+	done
 }
 
 # describe_wait SECONDS: from a failure to the end of a fence that takes so long.
@@ -377,6 +380,9 @@ print_plan() {
 	elif [ "$frees" != all ]; then
 		item "For those other guests and services, and the programs' locks of a failed node, because a reservation stops only its writes.  They wait until it returns, or you switch it off and type \"fence confirm NODE\".  The volume recovers by itself."
 	fi
+	[ -n "$unreserved" ] ||
+	    item "If a host is fenced while its writes wait, as when its only cable is pulled.  clusterd can then stop there, and that host needs a reboot."
+	item "If one host loses all paths to the disk, and keeps its links.  Its guests and services hang, and do not fail over until you type \"fence NODE\" on another node.  The mount option disk_timeout limits that wait."
 	[ -z "$pair" ] || [ -z "$unreserved" ] ||
 	    item "Whenever one host is down, because the other has no quorum.  Use --witness or --quorum-disk to avoid that."
 	item "If a host stays off after all were off, because the others cannot know whether it runs alone (wait_for_all).  Type \"quorum unblock\"."

@@ -9,6 +9,10 @@ LOCK=/run/clusterd-setup.lock
 # mkfs.gfs calls a disk blank if it has no signature, and its first 17 blocks of
 # 4 KiB are zero.  The random block is one of these, so it destroys nothing.
 BLOCKS=17 MARK=8
+LOGIN_WAIT=3600 # seconds for an array that boots after its hosts
+# Ubuntu has the programs of uutils.  Their dd does not align its buffer for direct
+# I/O, so we prefer GNU's.  Their sync waits for all file systems, unless it gets -d.
+DD=$(command -v gnudd || say dd)
 
 checksum() { [ ! -e "$1" ] || sha256sum <"$1" | cut -c 1-32; }
 is_zero() { [ "$(tr -d '\000' | wc -c)" = 0 ]; }
@@ -82,7 +86,7 @@ step_lifetimes() {
 }
 
 # read_blocks FIRST COUNT: of those that read_disk has read.
-read_blocks() { dd if="$tmp/start" bs=4096 skip="$1" count="$2" status=none; }
+read_blocks() { "$DD" if="$tmp/start" bs=4096 skip="$1" count="$2" status=none; }
 
 # volume_fact KEY: of the GFS2 volume that read_disk has found.
 volume_fact() { print_values "$1" <"$tmp/volume"; }
@@ -118,9 +122,9 @@ read_disk() {
 	[ -b "$device" ] || die "$1 is not a block device here: connect the disk, or correct its name"
 	number=$(stat -c 0x%t:0x%T "$device")
 	sys=$(readlink -e "/sys/dev/block/$((${number%:*})):$((${number#*:}))") &&
-	    timeout 60 dd if="$device" of="$tmp/start" bs=4096 count=$BLOCKS iflag=direct status=none &&
+	    timeout 60 "$DD" if="$device" of="$tmp/start" bs=4096 count=$BLOCKS iflag=direct status=none &&
 	    [ "$(wc -c <"$tmp/start")" = $((BLOCKS * 4096)) ] &&
-	    dd if="$device" iflag=nocache count=0 status=none &&
+	    "$DD" if="$device" iflag=nocache count=0 status=none &&
 	    signatures=$(timeout 60 wipefs --no-act --noheadings --output TYPE "$device") ||
 	    die "$1 cannot be read: check the disk and its paths"
 	whole=$sys
@@ -144,6 +148,53 @@ read_disk() {
 	fi
 }
 
+# list_layers FOLDER: this device in sysfs, and all devices beneath it.
+list_layers() (
+	[ ! -e "$1/partition" ] || set -- "${1%/*}"
+	say "$1"
+	for lower in $(ls "$1/slaves" 2>/dev/null); do
+		list_layers "$(readlink -e "$1/slaves/$lower")"
+	done
+)
+
+# print_map_limit FOLDER: a number in no_path_retry also gives the kernel's table
+# queue_if_no_path, so only multipathd knows whether the map queues for ever.
+print_map_limit() {
+	grep -qs ^mpath- "$1/dm/uuid" || return 0
+	queueing=$(timeout 60 multipathd show maps raw format '%d %Q' 2>/dev/null | sed -n "s/ *\$//; s/^${1##*/}  *//p")
+	[ "$queueing" != on ] || return 0
+	say "limit=multipathd reports the queueing of ${1##*/} as \"${queueing:-unknown}\", not \"on\""
+	say 'remedy=first turn off any array cache without a battery; set "no_path_retry queue" in the section overrides of multipath.conf; then run: multipathd reconfigure'
+}
+
+# print_login_limit FOLDER: open-iscsi never repeats a login that has failed at boot.
+print_login_limit() {
+	session=$(say "$1" | sed -n 's|.*/session\([0-9]*\)/.*|\1|p')
+	[ -z "$session" ] || timeout 60 iscsiadm -m session -r "$session" 2>/dev/null | awk -v least=$LOGIN_WAIT '
+	    $1 == "node.session.initial_login_retry_max" { tries = $3 }
+	    $1 == "node.conn[0].timeo.login_timeout" { each = $3 }
+	    END { if (tries != "" && tries * each < least) print "login=" tries * each }'
+}
+
+# print_limits: the settings with which the disk of read_disk gives up on its array.
+print_limits() {
+	printf 'limit=\nremedy=\nlogin=\n'
+	for layer in $(list_layers "$sys"); do
+		print_map_limit "$layer"
+		print_login_limit "$layer"
+	done
+	clustershell cluster facts --queue "$device"
+}
+
+# find_twin: another SCSI disk with the WWID of read_disk, unless that is a map.
+find_twin() {
+	[ -n "$wwid" ] && [ -d "$whole/device/scsi_disk" ] || return 0
+	for other in $(ls /sys/block); do
+		[ "$other" = "${whole##*/}" ] || ! grep -qsxF -- "$wwid" "/sys/block/$other/device/wwid" ||
+		    { say "/dev/$other" && return; }
+	done
+}
+
 # step_disk ROLE PATH UUID
 step_disk() {
 	read_disk "$2" "$3"
@@ -156,7 +207,8 @@ step_disk() {
 	say "$1.user=$(print_user)"
 	say "$1.heads=$(print_heads)"
 	sed "s/^/$1./" "$tmp/volume"
-	{ printf 'limit=\nremedy=\n' && clustershell cluster facts --queue "$device"; } | sed "s/^/$1./"
+	print_limits | sed "s/^/$1./"
+	say "$1.twin=$(find_twin)"
 	[ "$path" = "$whole" ] || [ ! -d "$path/device/scsi_disk" ] || say "$1.scsi_map=yes"
 	[ "$(cat "$sys/ro")" = 0 ] || die "$2 is read-only: let this host write to it"
 	case $2 in
@@ -244,8 +296,8 @@ change_put() {
 		[ -n "${4:-}" ] || die "$1 exists with other content: remove it, if no cluster needs it"
 	fi
 	(umask 022 && mkdir -p $ETC) && mkdir -p "${1%/*}" &&
-	    install -m "$2" "$tmp/new" "$1.part" && sync "$1.part" &&
-	    mv "$1.part" "$1" && sync "${1%/*}" || die "$1 cannot be written"
+	    install -m "$2" "$tmp/new" "$1.part" && sync -d "$1.part" &&
+	    mv "$1.part" "$1" && sync -d "${1%/*}" || die "$1 cannot be written"
 }
 
 # change_draft TEXT: a run that began earlier may have finished meanwhile.
@@ -284,7 +336,7 @@ change_mark() {
 	: >"$tmp/block"
 	[ $# = 1 ] || printf %s "$uuid$2" >"$tmp/block"
 	truncate -s 4096 "$tmp/block" &&
-	    timeout 60 dd if="$tmp/block" of="$device" bs=4096 seek=$MARK oflag=direct \
+	    timeout 60 "$DD" if="$tmp/block" of="$device" bs=4096 seek=$MARK oflag=direct \
 	    conv=notrunc,nocreat,fsync status=none || die "$1 cannot be written: check the disk's access rights and reservations"
 }
 
@@ -336,7 +388,7 @@ change_format() {
 }
 
 change_commit() {
-	[ -e $CONF ] || { mv $DRAFT $CONF && sync $ETC; }
+	[ -e $CONF ] || { mv $DRAFT $CONF && sync -d $ETC; }
 }
 
 # change_enable [-w]

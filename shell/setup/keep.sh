@@ -49,7 +49,7 @@ change_rekey() {
 
 # keep.5
 change_adopt() { [ -e $CONF ] || { text=$(encode $DRAFT) && change_put $CONF 644 "$text"; }; }
-change_conclude() { rm -f $DRAFT && sync $ETC; }
+change_conclude() { rm -f $DRAFT && sync -d $ETC; }
 
 change_mount() { clustershell wait quorum 120 >/dev/null && clustershell mount "$1" >/dev/null; }
 change_unmount() { clustershell umount "$1" >/dev/null 2>&1; }

@@ -290,6 +290,12 @@ check_same_disk() {
 	done
 }
 
+# check_one_path HOST ROLE PATH: only one path would have the host's key.
+check_one_path() {
+	! has "$1" "$2.twin" ||
+	    die "$(name_of "$1"): $3 is also $value, and this host could not fence after udev has moved the disk's link to that path: set up multipath, or log out of one address"
+}
+
 check_unused() {
 	for _a in $1; do
 		! has "$_a" "$2.user" ||
@@ -385,9 +391,11 @@ print_node() {
 
 # plan_queue HOST ROLE PATH: each command of the remedy gets a line.
 plan_queue() {
+	! has "$1" "$2.login" ||
+	    item "Warning: at a boot, $(name_of "$1") gives up the iSCSI login for $3 after $value s.  If the array returns later, as after a power failure, the volume waits until an operator logs in.  Raise node.session.initial_login_retry_max, as WHEN PATHS TO THE DISK FAIL in clusterd-admin(7) shows."
 	has "$1" "$2.limit" || return 0
 	item "Warning FS_NO_QUEUE: $3 on $(name_of "$1"): $(fact "$1" "$2.limit").  An outage of the array can then end the mount, and the host needs a reboot.  On that host:"
-	fact "$1" "$2.remedy" | sed 's/^run: //; s/; /\n/g' | fold -s -w 74 | sed 's/ *$//; s/^/      /'
+	fact "$1" "$2.remedy" | sed 's/^first /# &/; s/^run: //; s/; \(run: \)\?/\n/g' | fold -s -w 74 | sed 's/ *$//; s/^/      /'
 }
 
 plan_watchdog() {

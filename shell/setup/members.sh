@@ -81,7 +81,7 @@ restore_file() {
 	_before=$conf.before-$(checksum "$conf")
 	[ -e "$_before" ] || return 0
 	[ "$(state drift)" = true ] || { rm "$_before"; return; }
-	mv "$_before" "$conf" && sync "${conf%/*}" && read_state
+	mv "$_before" "$conf" && sync -d "${conf%/*}" && read_state
 }
 
 # read_texts: needs read_state.  A file that differs only in comments counts as

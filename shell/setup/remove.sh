@@ -81,7 +81,7 @@ change_erase() {
 	    find $ETC/ ! -type d \( -name 'cluster.yaml.*' -o -name '*.part' \) -delete &&
 	    list_own_secrets | xargs -d '\n' rm -f -- "$keyfile.new" $DRAFT "$UPGRADING" /run/clusterd/alerts &&
 	    sync -f /var/lib/clusterd $ETC &&
-	    rm "$keyfile" $CONF && sync $ETC || exit 1 # remove.5
+	    rm "$keyfile" $CONF && sync -d $ETC || exit 1 # remove.5
 	say "kept=$(while IFS= read -r file; do
 		[ ! -e "$file" ] || say "$file"
 	done <"$tmp/targets" | sort -u | paste -sd ' ')"

@@ -130,7 +130,7 @@ step_settle() {
 	await_none list_new_errors 10 "health has new errors:"
 }
 
-change_forget() { rm -f $UPGRADING && sync $ETC; }
+change_forget() { rm -f $UPGRADING && sync -d $ETC; }
 
 # change_restart [-w]: upgrade.1
 change_restart() {

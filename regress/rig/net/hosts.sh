@@ -57,6 +57,11 @@ power_on() {
 	    mount --bind "$0/srv" /srv
 	    hostname "$0"
 	    ln -s "$(cat "$0.disk")" /run/disk
+	    # A SCSI disk has one path for each host, and a host sees only its own.
+	    own=/sys/block/$(basename "$(cat "$0.disk")")/device/wwid
+	    for wwid in /sys/block/sd*/device/wwid; do
+		[ "$wwid" = "$own" ] || ! cmp -s "$wwid" "$own" || mount --bind /dev/null "$wwid"
+	    done
 	    read -r pid _ </run/outer/self/stat
 	    echo "$pid" >"$0.pid"
 	    : >"$0.ready"
