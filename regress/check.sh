@@ -9,10 +9,12 @@
 #   san     the tests in regress/sanitized, on the build in BUILD/san
 #   rest    the sections "rest" and "heavy", and "san"; of the planted bugs and
 #           models, only those that choose.sh selects
-#   full    all sections, and "san"
+#   uutils  the tests in regress/uutils, with the programs of uutils
+#   full    all sections, "san" and "uutils"
 #   sum     runs nothing, and adds up the last "check" and the "rest" after it
 #
 # Only "full" may use the releases between the oldest and the newest (rig/net/old.sh).
+# UUTILS_TESTS names other tests for "uutils".
 # COMMAND builds BUILD/san.  The daemons' logs of a failed case stay in BUILD/logs.
 #
 # release.sh sets RELEASE_RUN to a new folder, which then gets all logs.  A case is
@@ -111,6 +113,22 @@ build_san() {
 	}
 }
 
+# lane_uutils TEST...: as on Ubuntu 26.04, the programs of uutils have the usual
+# names, and GNU's dd is gnudd.  A missing package counts as a broken case.
+lane_uutils() (
+	folder=${UUTILS:-/usr/lib/cargo/bin/coreutils} path=$build/path-uutils
+	rm -rf "$path"
+	[ -x "$folder/dd" ] && mkdir "$path" && ln -s "$folder"/* "$path" &&
+	    ln -s "$(command -v gnudd || command -v dd)" "$path/gnudd" || {
+		echo "uutils  ->  broken: $folder/dd is missing: install rust-coreutils," \
+		    "or set UUTILS to the folder of its programs" >"$logs/kyua-uutils.log"
+		exit 1
+	}
+	sed -n 's/^omit \([^ ]*\) .*/\1/p' "$here/uutils" | (cd "$path" && xargs -r rm -f)
+	PATH=$path:$PATH
+	lane uutils "${LABS:-4}" "$@"
+)
+
 # run_lanes [COMMAND...]
 run_lanes() {
 	lane_pair '' "${LABS:-$(nproc)}" "$(nproc)" $first
@@ -134,6 +152,7 @@ run_lanes() {
 		(build=$build/san && lane rest-san 4 $san)
 	fi
 	wait $models || :
+	[ -z "$uutils" ] || lane_uutils $uutils
 	lane rest-guests "${GUEST_JOBS:-2}" $guests
 }
 
@@ -167,7 +186,7 @@ summarize_skips() {
 	}' | sort
 }
 
-first='' rest='' heavy='' guests='' san='' lanes='*'
+first='' rest='' heavy='' guests='' san='' uutils='' lanes='*'
 case $part in
 check) first=$(list_section check) ;;
 fast) first=$(list_section check | grep -E '^(unit|conf|simulator)/') ;;
@@ -176,11 +195,15 @@ full)
 	first=$(list_section check) && rest=$(list_section rest) &&
 	    heavy=$(list_section heavy full) && separate_guests ;;
 san) lanes='rest-san' ;;
+uutils) lanes=uutils ;;
 sum) ;;
-*) echo "usage: check.sh BUILD [check|rest|full|san|fast|sum]" >&2; exit 64 ;;
+*) echo "usage: check.sh BUILD [check|rest|full|san|uutils|fast|sum]" >&2; exit 64 ;;
 esac || { echo "check: cannot list the tests; build them with make" >&2; exit 1; }
 case $part in
 rest | full | san) san=$(grep '^[a-z]' "$here/sanitized") ;;
+esac
+case $part in
+full | uutils) uutils=${UUTILS_TESTS:-$(grep -s '^[a-z]*/' "$here/uutils")} ;;
 esac
 
 if [ "$part" != sum ]; then
@@ -190,7 +213,7 @@ if [ "$part" != sum ]; then
 		export CHOSEN_MUTANTS CHOSEN_MODELS
 	fi
 	started=$(date +%s)
-	total=$(for tests in "$first" "$rest" "$heavy" "$guests" "$san"; do
+	total=$(for tests in "$first" "$rest" "$heavy" "$guests" "$san" "$uutils"; do
 		[ -z "$tests" ] || echo "$tests" | cut -d : -f 1 | sort -u
 	done | wc -l)
 	echo "$total test programs with TEST_SEED=$TEST_SEED; each result goes to $logs/kyua*.log"
@@ -208,6 +231,7 @@ if [ "$part" != sum ]; then
 	summarize_skips
 	[ "$part" != rest ] || [ ! -e "$logs/kyua-rest.omitted" ] ||
 	    fmt -t -w 100 "$logs/kyua-rest.omitted"
+	[ -z "$uutils" ] || sed -n 's/^omit \([^ ]*\) /the run with uutils keeps the usual \1: /p' "$here/uutils"
 	sh "$here/releases.sh" -n
 fi
 echo "slowest programs, with the number of their cases:"

@@ -119,6 +119,8 @@ optional() {
 		    pacemaker pacemaker-cli-utils psmisc resource-agents \
 		    rrdtool rsync sbd snmp snmpsim sqlite3 strace sudo tcpdump \
 		    tdb-tools
+		# Its programs have a folder of their own, and replace none.
+		echo rust-coreutils
 		# Where each agent is a package, fence-agents lacks this one.
 		apt-cache pkgnames fence-agents-sbd
 		# Debian 12 has promtool in the server's package.

@@ -91,6 +91,22 @@ parts_body() {
 	atf_check -o match:'^lane rest-mutants' -o match:'^lane rest-compat' cat out
 }
 
+atf_test_case uutils
+uutils_head() { atf_set descr "only check-full repeats tests with the programs of uutils"; }
+uutils_body() {
+	tree two
+	mkdir rust
+	printf '#!/bin/sh\n' | tee rust/dd >rust/factor && chmod +x rust/* || atf_fail "no programs"
+	program net/c_test step1
+	echo "readlink \"\$(command -v dd)\" \"\$(command -v gnudd)\" \"\$(command -v factor)\" >$PWD/found || :" >step1.sh
+	printf '%s\n' net/c_test 'omit factor it is too old' >regress/uutils
+	ends 0 '7 passed, 0 failed, 0 skipped' env UUTILS="$PWD/rust" sh regress/check.sh build full
+	atf_check -o match:'keeps the usual factor: it is too old' cat out
+	atf_check -o match:"^$PWD/rust/dd$" -o match:/bin/dd$ -o not-match:rust/factor cat found
+	ends 1 '0 passed, 1 failed, 0 skipped' env UUTILS="$PWD/none" sh regress/check.sh build uutils
+	ends 0 '3 passed, 0 failed, 0 skipped' env UUTILS="$PWD/none" sh regress/check.sh build rest
+}
+
 atf_test_case sanitizers
 sanitizers_head() { atf_set descr "the cases with sanitizers need their build"; }
 sanitizers_body() {
@@ -488,6 +504,7 @@ installs_body() {
 
 atf_init_test_cases() {
 	atf_add_test_case parts
+	atf_add_test_case uutils
 	atf_add_test_case sanitizers
 	atf_add_test_case times
 	atf_add_test_case omits
