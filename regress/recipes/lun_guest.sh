@@ -50,7 +50,8 @@ append() {
 
 if [ "${0##*/}" = systemctl ]; then
 	shift $(($# - 1))
-	[ "$1" != open-iscsi ] || exit 0 # it matters only for a shutdown
+	# These matter only for a boot and a shutdown.
+	case $1 in open-iscsi | daemon-reload) exit 0 ;; esac
 	! pkill -x "$1" || pidwait -x "$1" || :
 	setsid -f sh -c "$(sed -n 's/^ExecStart=/exec /p' \
 	    "$LAB_DIR/$1.service")" >>"$own/$1.log" 2>&1

@@ -382,6 +382,10 @@ atf_test_case scsi_kept
 scsi_kept_head() { atf_set timeout 1500; }
 scsi_kept_body() { in_guest create_kept; }
 
+atf_test_case scsi_late
+scsi_late_head() { atf_set timeout 1500; }
+scsi_late_body() { in_guest late_login; }
+
 atf_init_test_cases() {
 	atf_add_test_case refusals
 	atf_add_test_case resumed
@@ -394,4 +398,5 @@ atf_init_test_cases() {
 	atf_add_test_case trial
 	atf_add_test_case scsi
 	atf_add_test_case scsi_kept
+	atf_add_test_case scsi_late
 }
