@@ -152,8 +152,8 @@ read_disk() {
 list_layers() (
 	[ ! -e "$1/partition" ] || set -- "${1%/*}"
 	say "$1"
-	for lower in $(ls "$1/slaves" 2>/dev/null); do
-		list_layers "$(readlink -e "$1/slaves/$lower")"
+	for lower in $(set +f && readlink -e "$1"/slaves/*); do
+		list_layers "$lower"
 	done
 )
 
@@ -189,10 +189,8 @@ print_limits() {
 # find_twin: another SCSI disk with the WWID of read_disk, unless that is a map.
 find_twin() {
 	[ -n "$wwid" ] && [ -d "$whole/device/scsi_disk" ] || return 0
-	for other in $(ls /sys/block); do
-		[ "$other" = "${whole##*/}" ] || ! grep -qsxF -- "$wwid" "/sys/block/$other/device/wwid" ||
-		    { say "/dev/$other" && return; }
-	done
+	(set +f && grep -lsxF -- "$wwid" /sys/block/*/device/wwid) | cut -d / -f 4 |
+	    grep -vxF -m 1 "${whole##*/}" | sed 's|^|/dev/|'
 }
 
 # step_disk ROLE PATH UUID
