@@ -374,6 +374,8 @@ print_plan() {
 	    item "Warning W107: $disk can be another disk after a boot, and that node then mounts nothing.  Give the disk a lasting link with a rule of udev, and name that link."
 	plan_failover
 	plan_outage
+	say "After a power failure of all hosts:"
+	item "Services do not wait for a host that boots late, and do not move back, so one host can get all guests.  Move them with \"service NAME move NODE\"."
 	say "An operator is needed:"
 	if [ "$frees" = nothing ]; then
 		item "After each failure of a node, because nothing fences it.  Its files stay blocked until you switch it off and type \"fence confirm NODE\"."
