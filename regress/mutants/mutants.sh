@@ -172,6 +172,7 @@ one() {
 	dog/*)		options='-W watchdog,long -p split -n 3 -T 40' ;;
 	stop/*)		options='-p stop -W programs' ;;
 	ups/*)		options='-W shutdown' ;;
+	stagger/*)	options='-W stagger' ;;
 	any/*)		options=-gw ;;
 	esac
 	compile

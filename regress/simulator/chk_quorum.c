@@ -50,7 +50,7 @@ chk_quorum_draw(struct sim *s, struct conf *c)
 	sim_generator(s, 9, 9, 9, &rng);
 	s->chk_quorum = calloc(1, sizeof(*s->chk_quorum));
 	ASSERT(s->chk_quorum != NULL);
-	if (rng_below(&rng, 100) < 50)
+	if (rng_below(&rng, 100) < 50 || world_is(s, WORLD_STAGGER))
 		return;
 	c->quorum.last_man_standing = rng_below(&rng, 100) < 50;
 	c->quorum.downscale = rng_below(&rng, 100) < 40;

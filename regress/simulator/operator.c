@@ -17,6 +17,7 @@
 #include "ipc/proto.h"
 #include "orphans.h"
 #include "shutdown.h"
+#include "stagger.h"
 
 static void
 tell(struct sim *s, unsigned node, uint32_t type, struct wbuf *w)
@@ -183,7 +184,7 @@ operator_acts(struct sim *s)
 
 	operator_next(s);
 	chk_advice(s);
-	if (shutdown_has_operator(s))
+	if (shutdown_has_operator(s) || stagger_is_running(s))
 		return;
 	hang_up(s);
 	reboot_advised(s);

@@ -93,7 +93,7 @@ reserve_draw(struct sim *s, struct conf *c)
 	ASSERT(s->reserve != NULL);
 	sim_generator(s, 15, 0, 0, &s->reserve->rng);
 	s->reserve->device = (uint16_t)c->ndevices;
-	alone = chance(s, 40);
+	alone = chance(s, 40) || world_is(s, WORLD_STAGGER);
 	strlcpy(d->name, "keys", sizeof(d->name));
 	if (world_is(s, WORLD_DRIVER)) {
 		d->driver = DRIVER_RESERVATION;

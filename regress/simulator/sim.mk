@@ -101,6 +101,16 @@ sim-soak-sick: $(O)/regress/sim
 		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
 	done; exit $$status
 
+# sim-soak-stagger: the ports of a switch return one by one; also with watchdogs,
+# other versions and five nodes.  Each set of options begins with its tenths of SEEDS.
+.PHONY: sim-soak-stagger
+sim-soak-stagger: $(O)/regress/sim
+	@status=0; for p in '6 -W stagger' '2 -W stagger,watchdog' '1 -w -W stagger' \
+	    '1 -n 5 -W stagger'; do \
+		$(O)/regress/sim $${p#* } -s $(FIRST) -j $(JOBS) -k \
+		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
+	done; exit $$status
+
 # sim-soak-shutdown: all nodes stop at once; also beside other worlds and versions,
 # and where halves race.  Each set of options begins with its twentieths of SEEDS.
 .PHONY: sim-soak-shutdown

@@ -241,6 +241,13 @@ stops_body() {
 	atf_check -o ignore grep 'leaves, because the cluster has stopped' out
 }
 
+# The only switch reboots, and its ports return one by one.
+atf_test_case late_ports
+late_ports_body() {
+	seeds 1 20 -W stagger
+	seeds 1 10 -W stagger,watchdog
+}
+
 # Machines that hang, or have no quorum, are reset by their watchdogs.
 atf_test_case watchdogs
 watchdogs_body() {
@@ -367,6 +374,7 @@ atf_init_test_cases() {
 	atf_add_test_case change_over
 	atf_add_test_case provider
 	atf_add_test_case stops
+	atf_add_test_case late_ports
 	atf_add_test_case watchdogs
 	atf_add_test_case two_disks
 	atf_add_test_case reloads

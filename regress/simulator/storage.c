@@ -54,7 +54,7 @@ storage_draw(struct sim *s)
 	s->profile.fence_late = 0;
 	s->profile.every *= 4;
 	s->profile.op_every = draw(s, 20 * MS, 80 * MS);
-	if (forget_is_on(s))
+	if (forget_is_on(s) || world_is(s, WORLD_STAGGER))
 		return;
 	/* No node starts over while the isolated one awaits its fence. */
 	if (reserve_has_logins(s) && s->seed % 3 != 0)

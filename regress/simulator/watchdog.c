@@ -100,6 +100,10 @@ watchdogs_draw(struct sim *s, struct conf *c)
 	d->timeout_us = 2 * pause + (1 + rng_below(&rng, 10)) * 200 * MS;
 	if (d->timeout_us > MOST_US)
 		return;
+	/* The shortest timeout leaves no time to wait for a port. */
+	if (world_is(s, WORLD_STAGGER))
+		d->timeout_us =
+		    MIN(d->timeout_us * (1 + rng_below(&rng, 4)), MOST_US);
 	s->watchdogs = calloc(1, sizeof(*s->watchdogs));
 	ASSERT(s->watchdogs != NULL);
 	s->watchdogs->timeout = d->timeout_us;
@@ -189,9 +193,9 @@ check(struct sim *s, unsigned i)
 	enum wdrule_action what = wdrule_check(&m->feed, s->now);
 
 	if (what == FEED_NOW) {
-		/* In the world "sick", nothing but a network fails. */
+		/* In the worlds "sick" and "stagger", only a network fails. */
 		next(s, i, DS_FEED,
-		    s->sick == NULL && chance(s, 2) ?
+		    s->sick == NULL && s->stagger == NULL && chance(s, 2) ?
 			between(s, 0, s->watchdogs->timeout) :
 			between(s, 1, 50));
 		return;

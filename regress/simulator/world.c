@@ -11,6 +11,7 @@
 #include "recovery.h"
 #include "shutdown.h"
 #include "sick.h"
+#include "stagger.h"
 
 #define SLEW (1000000 / 12) /* ppm */
 
@@ -123,6 +124,8 @@ static const struct {
 	[WORLD_FORGET] = { "forget", false },
 	/* With "driver" and "storage": the programs are guests (guests.c). */
 	[WORLD_GUESTS] = { "guests", false },
+	/* The only switch reboots; its ports return one by one (stagger.c). */
+	[WORLD_STAGGER] = { "stagger", false },
 };
 
 const char *
@@ -213,6 +216,7 @@ worlds_draw(struct sim *s)
 		s->off[ST_OPTIONS] = true;
 	if (world_is(s, WORLD_SHUTDOWN) && !shutdown_has_faults(s))
 		s->off[ST_OPTIONS] = s->off[ST_DEVICE] = s->off[ST_EDIT] = true;
+	stagger_draw_worlds(s);
 	if (world_is(s, WORLD_STORAGE)) {
 		s->with_mounts = true;
 		s->worlds |= UINT64_C(1) << WORLD_TWOSPACES;

@@ -9,13 +9,16 @@
  * them.
  *
  * When all links fail and come back, as with a switch that reboots, the first
- * majority would exclude the members that are a moment behind.  So it waits for them.
+ * majority would exclude the members whose ports forward later.  So it waits for
+ * them, at least as long as for a silent member.  That majority may be one node
+ * and the quorum device.
  *
  * Invariants:
  *   H1  nobody is held back who could be needed: only by members of a primary
  *       view, and only who is not in it.  When that view has lost its quorum
  *       nobody is held any more;
- *   H2  only a node without quorum waits, and once for each loss of quorum;
+ *   H2  only a node without quorum waits, and once for each loss of quorum.
+ *       A node that has reached the quorum device all along does not wait alone;
  *   H3  the wait ends before a watchdog would end an engine (ipc/watchdog_rules.h), and
  *       before a node that does not wait passes the coordinator over;
  *   H4  the members order no message while they try to admit a node.  So after
@@ -35,8 +38,9 @@
 #define HOLD_MAX     UINT64_C(20000000) /* but no more than this, us */
 #define FORGET	     64 /* failure timeouts without a loss: all is forgotten */
 
-#define RETURN_MAX	UINT64_C(5000000) /* us that a majority waits, */
-#define RETURN_TIMEOUTS 7		  /* and failure timeouts (H3) */
+/* A majority waits longer than a failure timeout only within both limits. */
+#define RETURN_MAX	UINT64_C(5000000) /* us */
+#define RETURN_TIMEOUTS 7		  /* failure timeouts (H3) */
 
 void
 hold_lost(const struct member *m, struct peer *p, bool clean)
@@ -178,11 +182,17 @@ hold_entered(struct member *m, bool was_primary, struct bus *bus)
 		end_joins(m, bus);
 	if (!was_primary || m->view.primary)
 		return;
-	m->quorum_until = provider_quorum_until(m);
+	/* H3: device_yields() has noted the time before its delay. */
+	if (m->yield_view != m->prim.epoch)
+		m->quorum_until = provider_quorum_until(m);
+	m->device_was_away = !m->device.works;
 	m->return_until = 0;
 }
 
-/* Would the wanted set bring quorum back, thanks to a node that has come? */
+/*
+ * Could the wanted set bring quorum back, thanks to a voter that has come?  The
+ * device always counts, since the round may find it back before a poll does.
+ */
 static bool
 quorum_returns(const struct member *m)
 {
@@ -190,14 +200,13 @@ quorum_returns(const struct member *m)
 	struct vote_nodes voters = { .n = 0 };
 	const struct node_inc *w;
 	struct tally t;
-	bool came = false;
+	bool came = m->device_was_away && m->device.works;
 
 	for (w = m->want.v; w < m->want.v + m->want.n; w++) {
 		came |= !view_has(&m->view, w->node, w->inc);
 		vote_add(&voters, w->node);
 	}
-	if (m->device.works)
-		vote_add(&voters, VOTER_DEVICE);
+	vote_add(&voters, VOTER_DEVICE);
 	return came && electorate_wins(&m->stored.elect, &voters, &none, &t);
 }
 
@@ -235,6 +244,8 @@ return_limit(const struct member *m, uint64_t now)
 	unsigned i;
 
 	until = MIN(until, now + RETURN_TIMEOUTS * c->failure_timeout_us);
+	if (c->fence_on_join_delay_us != 0)
+		until = MAX(until, now + c->failure_timeout_us);
 	for (i = 0; i < m->want.n; i++) {
 		d = conf_watchdog(c, m->want.v[i].node);
 		if (d != NULL && (least == 0 || d->timeout_us < least))

@@ -134,6 +134,154 @@ ATF_TC_BODY(no_needless_wait, tc)
 	}
 }
 
+/* A cluster with a long failure timeout.  Two machines get a quorum disk. */
+static struct site *
+start_patient(uint64_t seed, unsigned all, uint64_t on_join_delay)
+{
+	struct site *s = site_new(seed);
+	struct conf *c = site_conf(s, all);
+
+	c->heartbeat_us = 500 * MS;
+	c->failure_timeout_us = c->stall_timeout_us = 30 * SECOND;
+	c->fence_on_join_delay_us = on_join_delay;
+	c->quorum.device_votes = all == 3;
+	c->qdevice.timeout_us = 2 * SECOND;
+	site_boot(s, all);
+	SITE_REQUIRE(s, site_settle(s, all, 20 * SECOND));
+	site_run(s, 20 * SECOND);
+	return s;
+}
+
+/* The quorum disk is behind the same switch. */
+static void
+set_ports(struct site *s, unsigned mask, bool forward)
+{
+	unsigned i;
+
+	site_plug(s, mask, forward);
+	EACH(i, mask)
+	s->m[i].no_disk = !forward;
+}
+
+/* Each machine is the late one in turn: 28 s late, and then for good. */
+static void
+check_late_port(struct site *s, unsigned all, unsigned late)
+{
+	unsigned i;
+
+	set_ports(s, all, false);
+	site_run(s, 150 * SECOND);
+	set_ports(s, all & ~late, true);
+	site_run(s, 28 * SECOND);
+	set_ports(s, late, true);
+	SITE_REQUIRE(s, site_settle(s, all, 5 * SECOND));
+	site_run(s, 20 * SECOND);
+	EACH(i, all)
+	SITE_REQUIRE(s, s->m[i].deaths + s->m[i].fences == 0);
+	set_ports(s, all, false);
+	site_run(s, 150 * SECOND);
+	set_ports(s, all & ~late, true);
+	SITE_REQUIRE(s, site_settle(s, all & ~late, 40 * SECOND));
+	site_free(s);
+}
+
+ATF_TC_WITHOUT_HEAD(late_port);
+ATF_TC_BODY(late_port, tc)
+{
+	for (unsigned i = 0; i < 3; i++)
+		check_late_port(start_patient(i + 1, 7, 5 * SECOND), 7, BIT(i));
+}
+
+ATF_TC_WITHOUT_HEAD(late_port_of_pair);
+ATF_TC_BODY(late_port_of_pair, tc)
+{
+	for (unsigned i = 0; i < 2; i++)
+		check_late_port(start_patient(i + 1, 3, 5 * SECOND), 3, BIT(i));
+}
+
+/* Two of three machines need the disk, and no poll has found it back yet. */
+ATF_TC_WITHOUT_HEAD(unpolled_device);
+ATF_TC_BODY(unpolled_device, tc)
+{
+	for (unsigned i = 0; i < 3; i++) {
+		struct site *s = site_new(i + 1);
+		struct conf *c = site_conf(s, 7);
+
+		c->quorum.device_votes = 2;
+		c->qdevice.timeout_us = SECOND;
+		c->fence_on_join_delay_us = 5 * SECOND;
+		site_boot(s, 7);
+		SITE_REQUIRE(s, site_settle(s, 7, 10 * SECOND));
+		site_run(s, 2 * SECOND);
+		set_ports(s, 7, false);
+		site_run(s, (20 + i) * SECOND);
+		set_ports(s, 3, true);
+		site_run(s, 3 * SECOND);
+		SITE_REQUIRE(s, !site_primary(s, 0) && !site_primary(s, 1));
+		set_ports(s, 4, true);
+		SITE_REQUIRE(s, site_settle(s, 7, 3 * SECOND));
+		site_free(s);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(no_delay);
+ATF_TC_BODY(no_delay, tc)
+{
+	struct site *s = start_patient(1, 7, 0);
+
+	set_ports(s, 7, false);
+	site_run(s, 40 * SECOND);
+	set_ports(s, 3, true);
+	SITE_REQUIRE(s, site_settle(s, 3, 4 * SECOND));
+	site_free(s);
+}
+
+/* H2.  An earlier outage of the disk does not count. */
+ATF_TC_WITHOUT_HEAD(failover_does_not_wait);
+ATF_TC_BODY(failover_does_not_wait, tc)
+{
+	for (unsigned all = 3; all <= 7; all += 4) {
+		struct site *s = start_patient(all, all, 5 * SECOND);
+
+		set_ports(s, all, false);
+		site_run(s, 60 * SECOND);
+		set_ports(s, all, true);
+		SITE_REQUIRE(s, site_settle(s, all, 5 * SECOND));
+		site_run(s, 20 * SECOND);
+		site_off(s, BIT(0));
+		SITE_REQUIRE(s, site_settle(s, all & ~BIT(0), 31 * SECOND));
+		site_free(s);
+	}
+}
+
+/*
+ * H3.  Machine 0 lets the others ask the disk first, and then finds it away.
+ * That delay has used a part of the watchdog's 30 s.
+ */
+ATF_TC_WITHOUT_HEAD(watchdog_counts_yield);
+ATF_TC_BODY(watchdog_counts_yield, tc)
+{
+	struct site *s = site_new(1);
+	struct conf *c = site_conf(s, 7);
+
+	c->heartbeat_us = 500 * MS;
+	c->failure_timeout_us = c->stall_timeout_us = 6 * SECOND;
+	c->fence_on_join_delay_us = 5 * SECOND;
+	c->quorum.device_votes = 2;
+	c->qdevice.timeout_us = SECOND;
+	s->m[0].watchdog_us = 60 * SECOND;
+	site_boot(s, 7);
+	SITE_REQUIRE(s, site_settle(s, 7, 20 * SECOND));
+	site_run(s, 20 * SECOND);
+	site_off(s, 6);
+	s->m[0].no_disk = true;
+	site_run(s, 28 * SECOND);
+	SITE_REQUIRE(s, !site_primary(s, 0));
+	s->m[0].no_disk = false;
+	SITE_REQUIRE(s, site_settle(s, 1, 8 * SECOND));
+	site_free(s);
+}
+
 /* Two nodes and a quorum disk. */
 
 static struct {
@@ -260,6 +408,12 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, wait_is_bounded);
 	ATF_TP_ADD_TC(tp, watchdog_comes_first);
 	ATF_TP_ADD_TC(tp, no_needless_wait);
+	ATF_TP_ADD_TC(tp, late_port);
+	ATF_TP_ADD_TC(tp, late_port_of_pair);
+	ATF_TP_ADD_TC(tp, unpolled_device);
+	ATF_TP_ADD_TC(tp, no_delay);
+	ATF_TP_ADD_TC(tp, failover_does_not_wait);
+	ATF_TP_ADD_TC(tp, watchdog_counts_yield);
 	ATF_TP_ADD_TC(tp, lone_survivor);
 	ATF_TP_ADD_TC(tp, pending_fence_stays);
 	return atf_no_error();
