@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "process/child.h"
-#include "carrier.h"
+#include "host/carrier.h"
 #include "config/conf_pipe.h"
 #include "heuristics.h"
 #include "ipc/keyring.h"

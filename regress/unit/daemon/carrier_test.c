@@ -14,7 +14,7 @@
 
 #include <atf-c.h>
 
-#include "qdevice/carrier.h"
+#include "host/carrier.h"
 #include "regress/rig/sh.h"
 
 static int netlink;
