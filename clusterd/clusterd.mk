@@ -6,7 +6,7 @@ DAEMON_SRCS := $(call sources,clusterd $(addprefix clusterd/,privsep state engin
 	       selffence services reload volumes parent),mount_clusterd.c service_guard.c) \
 	       $(PROC_SRCS) $(SOCKET_SRCS) $(HOST_SRCS) $(QDEVICE_SRCS)
 # mount.clusterd also guards and releases services.
-GUARD_SRCS := $(addprefix clusterd/,parent/service_guard.c base/loop.c host/cgroup.c \
+GUARD_SRCS := $(addprefix clusterd/,parent/service_guard.c base/loop.c host/carrier.c host/cgroup.c \
 	      $(addprefix services/service_,files.c freeze.c net.c nfsd.c release.c unit.c) \
 	      $(addprefix process/,run.c run_reaper.c run_wait.c tail.c))
 

@@ -10,15 +10,12 @@
  * registers after that (fencing_key.3).
  */
 
-#include <sys/socket.h>
-
-#include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <limits.h>
-#include <net/if.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "config/conf_reservation.h"
+#include "host/carrier.h"
 #include "job_internal.h"
 
 #define NO_CARRIER_US UINT64_C(5000000)
@@ -35,38 +32,17 @@ jobs_set_node(const char *dir, uint16_t node)
 	self = node;
 }
 
-/* An address that is not one of IP, as that of TIPC, fits any interface. */
-static bool
-has_address(const struct ifaddrs *i, const char *text)
-{
-	const struct sockaddr_in6 *six = (const void *)i->ifa_addr;
-	const struct sockaddr_in *four = (const void *)i->ifa_addr;
-	uint8_t bytes[16];
-
-	if (inet_pton(AF_INET, text, bytes) == 1)
-		return four->sin_family == AF_INET &&
-		    (memcmp(bytes, &four->sin_addr, 4) == 0 || bytes[0] == 127);
-	if (inet_pton(AF_INET6, text, bytes) == 1)
-		return six->sin6_family == AF_INET6 &&
-		    memcmp(bytes, &six->sin6_addr, 16) == 0;
-	return true;
-}
-
 /* The node that has lost its network should lose the race. */
 static bool
-has_carrier(const struct conf_node *n)
+has_carrier(const struct conf_node *n, const struct conf_node *peer)
 {
-	struct ifaddrs *all;
+	const int fd = carrier_open();
 	bool found = false;
 
-	if (getifaddrs(&all) == -1)
-		return true;
-	for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
-		for (unsigned k = 0; k < n->nlinks; k++)
-			found |= i->ifa_addr != NULL &&
-			    (i->ifa_flags & IFF_RUNNING) != 0 &&
-			    has_address(i, n->links[k]);
-	freeifaddrs(all);
+	for (unsigned k = 0; !found && k < MIN(n->nlinks, peer->nlinks); k++)
+		found = carrier_detect(fd, n->links[k], peer->links[k]);
+	if (fd != -1)
+		close(fd);
 	return found;
 }
 
@@ -98,7 +74,7 @@ job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 			"this node lacks a volume of that node",
 		    sizeof(j->text));
 		return false;
-	} else if (!j->r.outvoted && !has_carrier(me))
+	} else if (!j->r.outvoted && !has_carrier(me, j->r.victim))
 		r.delay = (unsigned)(MIN(NO_CARRIER_US, j->r.timeout_us / 2) /
 		    1000000);
 	conf_reservation_put(j->r.conf, &r, w);

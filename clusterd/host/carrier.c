@@ -2,11 +2,13 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * A link has a carrier if the kernel has a route to the peer, and the route's
+ * The test of the carrier, for fences, quorum devices and services.  A link has a
+ * carrier if the machine has its address and a route to the peer, and the route's
  * interface has a carrier.  A VLAN also needs the carrier of its parent, which
  * the kernel copies up to a second late.  A bond or a bridge needs that of one
  * port, and the ports of guests (tun, veth) do not count: they would keep a
- * bridge up without its cable.
+ * bridge up without its cable.  An interface without other ports is judged by
+ * its own state.  A dormant one, which awaits 802.1X, has no carrier.
  *
  * These requests wait while a driver holds the kernel's lock of the interfaces,
  * so neither the engine nor the parent makes them.
@@ -35,9 +37,12 @@ struct interface {
 
 struct answer {
 	uint32_t route; /* its interface */
+	bool local;	/* the route leads to this machine */
 	unsigned n;
 	struct interface v[INTERFACES_MAX];
 };
+
+static struct answer last;
 
 int
 carrier_open(void)
@@ -86,14 +91,17 @@ take_interface(struct rbuf r, struct interface *f)
 	struct ifinfomsg head = { 0 };
 	struct rbuf info, value;
 	char kind[16] = "";
+	bool dormant;
 
 	rbuf_bytes(&r, &head, sizeof(head));
 	if (find_attribute(r, IFLA_LINKINFO, &info) &&
 	    find_attribute(info, IFLA_INFO_KIND, &value))
 		rbuf_bytes(&value, kind,
 		    MIN(rbuf_left(&value), sizeof(kind) - 1));
+	dormant = find_attribute(r, IFLA_OPERSTATE, &value) &&
+	    rbuf_u8(&value) == IF_OPER_DORMANT;
 	f->index = (uint32_t)head.ifi_index;
-	f->up = (head.ifi_flags & IFF_LOWER_UP) != 0;
+	f->up = (head.ifi_flags & IFF_LOWER_UP) != 0 && !dormant;
 	f->guest = strcmp(kind, "tun") == 0 || strcmp(kind, "veth") == 0;
 	f->master = find_index(r, IFLA_MASTER);
 	/* The link of a veth is its other end. */
@@ -106,6 +114,7 @@ take_interface(struct rbuf r, struct interface *f)
 static int
 take_message(unsigned type, struct rbuf r, struct answer *a)
 {
+	struct rtmsg route = { 0 };
 	int error = 0;
 
 	switch (type) {
@@ -114,7 +123,8 @@ take_message(unsigned type, struct rbuf r, struct answer *a)
 			take_interface(r, &a->v[a->n++]);
 		return EINPROGRESS;
 	case RTM_NEWROUTE:
-		(void)rbuf_take(&r, sizeof(struct rtmsg));
+		rbuf_bytes(&r, &route, sizeof(route));
+		a->local = route.rtm_type == RTN_LOCAL;
 		a->route = find_index(r, RTA_OIF);
 		return 0;
 	default: /* NLMSG_ERROR, NLMSG_DONE */
@@ -222,13 +232,24 @@ has_carrier(const struct answer *a, uint32_t index, unsigned layer)
 }
 
 bool
+carrier_detect_interface(int fd, uint32_t index)
+{
+	return ask_interfaces(fd, &last) != 0 || has_carrier(&last, index, 0);
+}
+
+bool
 carrier_detect(int fd, const char *ours, const char *theirs)
 {
-	static struct answer a;
-	int error = ask_route(fd, ours, theirs, &a);
+	int error = ask_route(fd, ours, ours, &last);
 
-	/* A network manager removes the address when the carrier is lost. */
+	/*
+	 * A network manager removes the address when the carrier is lost.  IPv6
+	 * would then still find a default route.
+	 */
+	if (error == 0 && !last.local)
+		return false;
+	error = ask_route(fd, ours, theirs, &last);
 	if (error != 0)
 		return error != ENETUNREACH && error != EHOSTUNREACH;
-	return ask_interfaces(fd, &a) != 0 || has_carrier(&a, a.route, 0);
+	return carrier_detect_interface(fd, last.route);
 }

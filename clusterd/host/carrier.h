@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Asks the kernel whether a link of this node has a carrier. */
+/* Asks the kernel whether a link or an interface of this node has a carrier. */
 
 #ifndef CARRIER_H
 #define CARRIER_H
@@ -15,5 +15,7 @@ int	 carrier_open(void);
  * True if that is unknown, as for TIPC or with an fd of -1.
  */
 bool	 carrier_detect(int fd, const char *ours, const char *theirs);
+/* The same for an interface; true if the kernel does not list that index. */
+bool	 carrier_detect_interface(int fd, uint32_t index);
 
 #endif /* CARRIER_H */

@@ -3,7 +3,6 @@
 
 /* Finds, adds, removes and announces addresses; see service_net.h. */
 
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <arpa/inet.h>
@@ -20,12 +19,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "host/carrier.h"
 #include "service_net.h"
 
 enum {
 	DUMP_TRIES = 8,
 	REPLY_MAX = 32768,
-	ND_HOPS = 255
+	ND_HOPS = 255,
+	LOOPBACK_INDEX = 1 /* in every network namespace */
 };
 
 struct location {
@@ -53,17 +54,18 @@ add_attribute(struct request *r, uint16_t type, const void *data, size_t len)
 	r->header.nlmsg_len += RTA_SPACE(len);
 }
 
+/* No client reaches an address on the loopback device. */
 static bool
 has_carrier(unsigned index, char name[IF_NAMESIZE])
 {
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct ifreq ifr = { .ifr_name = "?" };
-	bool up = if_indextoname(index, ifr.ifr_name) != NULL &&
-	    ioctl(fd, SIOCGIFFLAGS, &ifr) == 0 &&
-	    (ifr.ifr_flags & (IFF_RUNNING | IFF_LOOPBACK)) == IFF_RUNNING;
+	const int fd = carrier_open();
+	bool up;
 
-	(void)strlcpy(name, ifr.ifr_name, IF_NAMESIZE);
-	close(fd);
+	(void)strlcpy(name, "?", IF_NAMESIZE);
+	up = if_indextoname(index, name) != NULL && index != LOOPBACK_INDEX &&
+	    carrier_detect_interface(fd, index);
+	if (fd != -1)
+		close(fd);
 	return up;
 }
 

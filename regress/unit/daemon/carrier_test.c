@@ -2,20 +2,26 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves carrier_detect() on the kernel's interfaces, in a network namespace.
- * A macvlan stands for a VLAN, and for a bridge's port with a cable.
+ * Proves carrier_detect() on the kernel's interfaces, in a network namespace, and
+ * that fences and services agree with it.  A macvlan stands for a VLAN, and for
+ * a bridge's port with a cable.  Not every kernel has bonds and VLANs, so the
+ * case "layers" writes the kernel's answers itself.
  */
 
 #include <sys/socket.h>
 
+#include <linux/if.h>
 #include <linux/rtnetlink.h>
 #include <poll.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <atf-c.h>
 
+#include "fence/job_internal.h"
 #include "host/carrier.h"
 #include "regress/rig/sh.h"
+#include "services/service_net.h"
 
 static int netlink;
 
@@ -96,6 +102,9 @@ ATF_TC_BODY(ipv6, tc)
 	ATF_CHECK(carrier_detect(netlink, "fd00::1", "fd00::2"));
 	ATF_REQUIRE(run_shell("ip link set cable down"));
 	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd00::2"));
+	ATF_REQUIRE(run_shell("ip link set cable up && ip address flush eth && "
+			      "ip -6 route add default dev cable"));
+	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd00::2"));
 }
 
 /* The list of interfaces fills several datagrams. */
@@ -116,11 +125,180 @@ ATF_TC_BODY(bridge, tc)
 	ATF_CHECK(await_carrier());
 }
 
+/* Does a fence in a pair begin without the delay? */
+static bool
+fences_at_once(void)
+{
+	static const char text[] =
+	    "cluster: demo\n"
+	    "nodes: {a: {id: 1, links: [10.0.0.1]}, b: {id: 2, links: [10.0.0.2]}}\n"
+	    "quorum: {two_node: true}\n"
+	    "fencing:\n"
+	    "  devices: {disk: {driver: reservation, targets: {a: {}, b: {}}}}\n"
+	    "  levels: {a: [[disk]], b: [[disk]]}\n"
+	    "filesystems: {one: {device: /none/one, mount: /one}}\n";
+	static struct conf_errors errors;
+	struct conf *c = conf_parse(text, sizeof(text) - 1, &errors);
+	struct job j = { .r = { .conf = c, .action = FENCE_OFF } };
+	struct wbuf w;
+	bool found;
+
+	ATF_REQUIRE_MSG(c != NULL, "%s", errors.e[0].text);
+	jobs_set_node("/state", 1);
+	j.r.victim = conf_node(c, 2);
+	j.r.timeout_us = c->devices->timeout_us;
+	wbuf_init(&w, 4096);
+	ATF_REQUIRE(job_reserve_input(&j, "off", &w));
+	found = memmem(w.data, w.len, "delay=0\n", 8) != NULL;
+	wbuf_free(&w);
+	conf_free(c);
+	return found;
+}
+
+static bool
+is_service_plugged(const char *address)
+{
+	struct conf_service s = { .naddresses = 1 };
+	struct net_survey v;
+
+	strlcpy(s.addresses[0], address, sizeof(s.addresses[0]));
+	net_survey(NULL, &s, &v);
+	ATF_REQUIRE_MSG(v.known && v.outside[0] == '\0', "%s", v.outside);
+	return v.unplugged[0] == '\0';
+}
+
+/* After the command, all three users of the test come to this result. */
+static void
+check_users(const char *line, bool wanted)
+{
+	ATF_REQUIRE_MSG(run_shell(line), "%s", line);
+	for (unsigned i = 0; i < 3000 && detect_after(":") != wanted; i++)
+		(void)poll(NULL, 0, 10);
+	ATF_CHECK_MSG(detect_after(":") == wanted, "device: %s", line);
+	ATF_CHECK_MSG(fences_at_once() == wanted, "fence: %s", line);
+	ATF_CHECK_MSG(is_service_plugged("10.0.0.9/24") == wanted,
+	    "service: %s", line);
+}
+
+/* A guest's port keeps the bridge up throughout. */
+ATF_TC_WITHOUT_HEAD(users);
+ATF_TC_BODY(users, tc)
+{
+	enter_namespace();
+	if (!run_shell("ip link add sw up type bridge && "
+		       "ip link add port link eth up master sw type macvlan"))
+		atf_tc_skip("needs bridge and macvlan");
+	check_users("ip link add guest up master sw type veth peer name in && "
+		    "ip link set in up && ip address add 10.0.0.1/24 dev sw",
+	    true);
+	check_users("ip link set cable down", false);
+	/* Of two uplinks, one is enough. */
+	check_users("ip link add eth2 up type veth peer name cable2 && "
+		    "ip link add port2 link eth2 up master sw type macvlan && "
+		    "ip link set cable2 up",
+	    true);
+	/* The address is on a VLAN of the bridge. */
+	check_users("ip address flush sw && "
+		    "ip link add vlan link sw up type macvlan && "
+		    "ip address add 10.0.0.1/24 dev vlan",
+	    true);
+	check_users("ip link set cable2 down", false);
+	/* The bridge has only guests. */
+	check_users("ip link delete port && ip link delete port2", true);
+	ATF_CHECK(!is_service_plugged("127.0.0.9/8"));
+}
+
+ATF_TC_WITHOUT_HEAD(dormant);
+ATF_TC_BODY(dormant, tc)
+{
+	enter_namespace();
+	check_users("ip address add 10.0.0.1/24 dev eth", true);
+	check_users("ip link set eth down && ip link set eth mode dormant && "
+		    "ip link set eth up",
+	    false);
+}
+
+struct row {
+	const char *kind;
+	uint32_t master, link; /* the index of a row is its position, from 1 */
+	bool up;
+};
+
+/* Gives these interfaces as the answer to a request, and judges the first. */
+static bool
+judge_rows(const struct row *rows)
+{
+	static uint32_t seq;
+	struct {
+		struct nlmsghdr head;
+		struct ifinfomsg message;
+		struct rtattr master;
+		uint32_t master_index;
+		struct rtattr link;
+		uint32_t link_index;
+		struct rtattr info, kind;
+		char name[16];
+	} m = { .head = { sizeof(m), RTM_NEWLINK, NLM_F_MULTI, ++seq, 0 },
+		.master = { RTA_LENGTH(4), IFLA_MASTER },
+		.link = { RTA_LENGTH(4), IFLA_LINK },
+		.info = { RTA_LENGTH(RTA_LENGTH(16)), IFLA_LINKINFO },
+		.kind = { RTA_LENGTH(16), IFLA_INFO_KIND } };
+	int ends[2];
+	bool found;
+
+	ATF_REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+	for (const struct row *r = rows; r->kind != NULL; r++) {
+		m.message.ifi_index++;
+		m.message.ifi_flags = r->up ? IFF_LOWER_UP : 0;
+		m.master_index = r->master;
+		m.link_index = r->link;
+		strlcpy(m.name, r->kind, sizeof(m.name));
+		ATF_REQUIRE(write(ends[1], &m, sizeof(m)) == sizeof(m));
+	}
+	m.head.nlmsg_type = NLMSG_DONE;
+	m.message = (struct ifinfomsg){ 0 };
+	ATF_REQUIRE(write(ends[1], &m, sizeof(m)) == sizeof(m));
+	found = carrier_detect_interface(ends[0], 1);
+	close(ends[0]);
+	close(ends[1]);
+	return found;
+}
+
+/* Every upper interface still claims a carrier, as it does for a moment. */
+ATF_TC_WITHOUT_HEAD(layers);
+ATF_TC_BODY(layers, tc)
+{
+	for (unsigned cables = 0; cables < 4; cables++) {
+		const bool a = (cables & 1) != 0, b = (cables & 2) != 0;
+		const struct row bond_under_bridge[] = { { "bridge", 0, 0,
+							     true },
+			{ "tun", 1, 0, true }, { "bond", 1, 0, true },
+			{ "", 3, 0, a }, { "", 3, 0, b }, { 0 } };
+		const struct row vlan_of_bond_under_bridge[] = {
+			{ "bridge", 0, 0, true }, { "tun", 1, 0, true },
+			{ "vlan", 1, 4, true }, { "bond", 0, 0, true },
+			{ "", 4, 0, a }, { "", 4, 0, b }, { 0 }
+		};
+		/* The cards are ports of the datapath, not of the address. */
+		const struct row open_vswitch[] = {
+			{ "openvswitch", 2, 0, true },
+			{ "openvswitch", 0, 0, false }, { "", 2, 0, a }, { 0 }
+		};
+
+		ATF_CHECK_EQ(a || b, judge_rows(bond_under_bridge));
+		ATF_CHECK_EQ(a || b, judge_rows(vlan_of_bond_under_bridge));
+		ATF_CHECK(judge_rows(open_vswitch));
+	}
+}
+
 ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, plain);
 	ATF_TP_ADD_TC(tp, address_length);
 	ATF_TP_ADD_TC(tp, ipv6);
 	ATF_TP_ADD_TC(tp, bridge);
+	ATF_TP_ADD_TC(tp, users);
+	ATF_TP_ADD_TC(tp, dormant);
+	ATF_TP_ADD_TC(tp, layers);
 	return atf_no_error();
 }

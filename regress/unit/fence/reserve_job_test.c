@@ -156,6 +156,7 @@ ATF_TC_BODY(carrier, tc)
 	ATF_CHECK(asks(1, 2, r, "delay=0\n"));
 	r.outvoted = false;
 	strlcpy(c->nodes[0].links[0], "127.0.0.1", CONF_ADDR_LEN);
+	strlcpy(c->nodes[1].links[0], "127.0.0.2", CONF_ADDR_LEN);
 	ATF_CHECK(asks(1, 2, r, "delay=0\n"));
 	conf_free(c);
 }
@@ -184,7 +185,8 @@ ATF_TC_BODY(links, tc)
 	revision_conf(kept);
 	ATF_CHECK(asks(1, 2, r, "delay=5\n"));
 	strlcpy(now->nodes[0].links[1], "127.0.0.1", CONF_ADDR_LEN);
-	now->nodes[0].nlinks = 2;
+	strlcpy(now->nodes[1].links[1], "127.0.0.2", CONF_ADDR_LEN);
+	now->nodes[0].nlinks = now->nodes[1].nlinks = 2;
 	ATF_REQUIRE_EQ(fencing_revision(kept), fencing_revision(now));
 	revision_conf(now);
 	ATF_CHECK(asks(1, 2, r, "delay=0\n"));
