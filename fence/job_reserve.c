@@ -18,7 +18,7 @@
 #include "host/carrier.h"
 #include "job_internal.h"
 
-#define NO_CARRIER_US UINT64_C(5000000)
+#define NO_CARRIER_US (RESERVE_CARRIER_SECONDS * UINT64_C(1000000))
 /* From this exit status on, proof_result has the order of fence_plug. */
 #define FIRST_FINDING 3
 
@@ -59,7 +59,8 @@ job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 		.statedir = statedir,
 		.self = self,
 		.target = j->r.victim->id,
-		.disks = ours & theirs };
+		.disks = ours & theirs,
+		.deadline = j->r.action == FENCE_OFF ? j->deadline : 0 };
 
 	if (j->r.action == FENCE_UNFENCE)
 		r.registered = ours & ~j->r.unkeyed;

@@ -13,8 +13,7 @@
 #include "conf_finding.h"
 #include "conf_reservation.h"
 
-/* Beside its wait, a fence may need this for a lost carrier and dead paths. */
-#define MARGIN_SECONDS 10
+#define MARGIN_SECONDS RESERVE_MARGIN_SECONDS
 
 const struct conf_device *
 conf_reservation(const struct conf *c)
@@ -142,7 +141,10 @@ conf_reservation_put(const struct conf *c, const struct reserve_request *r,
 		if (strcmp(r->action, "reserve") == 0)
 			put_users(c, &c->fs[i], w);
 	}
-	wbuf_bytes(w, "end=\n", 5);
+	/* A program before 0.7.0 refuses a new line, but ignores this value. */
+	snprintf(line, sizeof(line), "end=%llu\n",
+	    (unsigned long long)r->deadline);
+	wbuf_bytes(w, line, strlen(line));
 }
 
 static bool

@@ -14,6 +14,14 @@
 #define RESERVE_PROGRAM "clusterd-reserve"
 /* The default and the minimum of the device's key "wait". */
 #define RESERVE_WAIT_SECONDS 5U
+/*
+ * Beside its wait, a fence needs these times without a carrier, for dead paths,
+ * and for the removal and its proof.  E067 demands the margin for them.
+ */
+#define RESERVE_CARRIER_SECONDS	5
+#define RESERVE_PATH_SECONDS	3
+#define RESERVE_REMOVAL_SECONDS	1
+#define RESERVE_MARGIN_SECONDS	10
 /* A passed test prints this sentence; clusterd-setup knows its start too. */
 #define RESERVE_ON_LIO "on LIO, "
 #define RESERVE_ASSUMPTION RESERVE_ON_LIO "a fence waits %u s and assumes " \
@@ -22,6 +30,9 @@
 #define RESERVE_MISSING "the disk is not reserved"
 
 _Static_assert(CONF_FS_MAX <= 32, "a set of volumes has 32 bits");
+_Static_assert(RESERVE_CARRIER_SECONDS + RESERVE_PATH_SECONDS +
+    RESERVE_REMOVAL_SECONDS < RESERVE_MARGIN_SECONDS,
+    "every accepted timeout leaves time for a fence");
 
 /* The device with that driver, or NULL. */
 const struct conf_device *conf_reservation(const struct conf *);
@@ -44,6 +55,7 @@ struct reserve_request {
 	uint32_t disks;
 	uint32_t registered;	/* on: the disks that must have our key */
 	unsigned delay;		/* off: seconds */
+	uint64_t deadline;	/* off: us of CLOCK_BOOTTIME; 0: none */
 };
 
 /* Appends the input of RESERVE_PROGRAM. */

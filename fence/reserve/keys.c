@@ -31,6 +31,9 @@
  *         LIO's abort hits the commands of no node, or those of all, which
  *         deadlocks our session.  We assume that an accepted write ends within
  *         the wait.  A reset is no barrier either, and can hang the array.
+ * keys.11 A fence removes no key unless its wait ends before the attempt does.
+ *         After a failed attempt, a node of a pair may yield to its victim, and
+ *         both would be lost.  The fence decides once, for all disks.
  */
 
 #include "reserve.h"

@@ -88,7 +88,7 @@ track_registrations(uint64_t key)
 
 struct request {
 	char action[16], cluster[CONF_NAME_MAX + 1], statedir[PATH_MAX];
-	uint64_t key, target;
+	uint64_t key, target, deadline;
 	unsigned ndisks, delay, wait;
 	bool nodes[UINT16_MAX + 1]; /* by id */
 	bool has_nodes, lio, complete;
@@ -168,6 +168,17 @@ parse_number(const char *value, unsigned most)
 	return number;
 }
 
+/* The value is the deadline.  A daemon before 0.7.0 sends none. */
+static void
+end_request(struct request *r, const char *value)
+{
+	const char *error = NULL;
+
+	if (value[0] != '\0')
+		r->deadline = (uint64_t)strtonum(value, 0, LLONG_MAX, &error);
+	r->complete = error == NULL;
+}
+
 static void
 read_request(struct request *r)
 {
@@ -206,7 +217,7 @@ read_request(struct request *r)
 		else if (strcmp(name, "user") == 0)
 			add_user(r, value);
 		else if (strcmp(name, "end") == 0)
-			r->complete = true;
+			end_request(r, value);
 		else
 			usage();
 	}
@@ -271,8 +282,10 @@ serve_request(void)
 	/* A request that was cut short may lack a disk. */
 	if (!r.complete || r.key == 0 || r.target == 0)
 		usage();
-	for (unsigned i = 0; i < r.ndisks; i++)
+	for (unsigned i = 0; i < r.ndisks; i++) {
 		preempt_configure(&disks[i], r.wait, r.lio);
+		disks[i].deadline = r.deadline;
+	}
 	if (strcmp(r.action, "on") == 0) {
 		/* Only now: a read that hangs above must delay no mount. */
 		track_registrations(r.key);

@@ -20,9 +20,10 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "config/conf_reservation.h"
 #include "reserve.h"
 
-#define PATIENCE_MS 3000
+#define PATIENCE_MS (RESERVE_PATH_SECONDS * UINT64_C(1000))
 
 /* The child leaves the answer in shared memory, and writes the path's index. */
 static bool

@@ -3,7 +3,7 @@
 
 /*
  * Removes the keys of other nodes.  keys.c has the rules; a fence follows
- * keys.1, 2, 5, 7, 9 and 10.
+ * keys.1, 2, 5, 7 and 9 to 11.
  */
 
 #include <unistd.h>
@@ -165,6 +165,21 @@ check_proof(struct disk *d, uint64_t key)
 	return false;
 }
 
+/* keys.11.  Any removal may turn out to need the wait. */
+static bool
+check_time(const struct disk *d)
+{
+	const uint64_t seconds = get_wait(d) + RESERVE_REMOVAL_SECONDS;
+
+	if (d->deadline == 0 ||
+	    clock_read_us(CLOCK_BOOTTIME) + seconds * 1000000 <= d->deadline)
+		return true;
+	return disk_fail(d,
+	    "no key was removed, because the disks answered too late for a "
+	    "wait of %u s: if that repeats, raise the device's timeout",
+	    get_wait(d));
+}
+
 static bool
 remove_victim(struct disk *disks, unsigned n, uint64_t key, uint64_t victim)
 {
@@ -172,7 +187,7 @@ remove_victim(struct disk *disks, unsigned n, uint64_t key, uint64_t victim)
 	struct disk *d;
 
 	for (d = disks; d < disks + n; d++) {
-		if (!keys_check_control(d, key))
+		if (!keys_check_control(d, key) || !check_time(d))
 			return false;
 		settles |= d->wait > 0 || survey_has_key_per_path(d) ||
 		    survey_find_key(d, victim) == NULL;

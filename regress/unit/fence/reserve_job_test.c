@@ -46,7 +46,7 @@ configure(void)
 static bool
 asks(uint16_t self, uint16_t victim, struct job_request r, const char *text)
 {
-	struct job j = { .r = r };
+	struct job j = { .r = r, .deadline = 123456789012 };
 	struct wbuf w;
 	bool found;
 
@@ -161,6 +161,19 @@ ATF_TC_BODY(carrier, tc)
 	conf_free(c);
 }
 
+/* Only a fence has a deadline.  It needs no line that an older driver refuses. */
+ATF_TC_WITHOUT_HEAD(deadline);
+ATF_TC_BODY(deadline, tc)
+{
+	struct conf *c = configure();
+	struct job_request r = { .conf = c, .action = FENCE_OFF };
+
+	ATF_CHECK(asks(1, 3, r, "/none/one\nend=123456789012\n"));
+	r.action = FENCE_UNFENCE;
+	ATF_CHECK(asks(1, 1, r, "\nend=0\n"));
+	conf_free(c);
+}
+
 /* The fence process must get a file whose volumes have changed. */
 ATF_TC_WITHOUT_HEAD(revision);
 ATF_TC_BODY(revision, tc)
@@ -224,6 +237,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, settings);
 	ATF_TP_ADD_TC(tp, findings);
 	ATF_TP_ADD_TC(tp, carrier);
+	ATF_TP_ADD_TC(tp, deadline);
 	ATF_TP_ADD_TC(tp, revision);
 	ATF_TP_ADD_TC(tp, links);
 	ATF_TP_ADD_TC(tp, coverage);

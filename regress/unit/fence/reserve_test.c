@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "regress/rig/fence/array_model.h"
 
 #define SAYS(text)                                                             \
@@ -418,6 +419,35 @@ clock_gettime(clockid_t id, struct timespec *t)
 }
 
 /* keys.10.  The model itself refuses the wrong kind of preemption. */
+/* Fences B in an attempt that ends after so many seconds. */
+static bool
+fence_within(uint64_t seconds, unsigned wait)
+{
+	struct disk *d = array_open(A);
+
+	for (unsigned i = 0; i < 2; i++) {
+		preempt_configure(&d[i], wait, false);
+		d[i].deadline =
+		    clock_read_us(CLOCK_BOOTTIME) + seconds * 1000000;
+	}
+	return preempt_fence(d, 2, KEY(A), KEY(B));
+}
+
+/* keys.11 */
+SCSI_ONLY(deadline)
+{
+	start_all(false, IS_LIO, 1);
+	ATF_CHECK(!fence_within(0, 0) && !fence_within(5, 0));
+	SAYS("no key was removed");
+	ATF_CHECK(!fence_within(3000, 3000));
+	ATF_CHECK(array_accepts_write(B, 0, 0) && array_accepts_write(B, 0, 1));
+	ATF_CHECK_EQ(0, array.seen.sleeps);
+	ATF_CHECK(fence_within(3600, 3000));
+	ATF_CHECK(
+	    !array_accepts_write(B, 0, 0) && !array_accepts_write(B, 0, 1));
+	ATF_CHECK_EQ(3000, array.seen.slept);
+}
+
 SCSI_ONLY(lio)
 {
 	struct disk *d;
@@ -690,6 +720,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cannot_fence);
 	ATF_TP_ADD_TC(tp, forgets_keys);
 	ATF_TP_ADD_TC(tp, removed_node);
+	ATF_TP_ADD_TC(tp, deadline);
 	ATF_TP_ADD_TC(tp, lio);
 	ATF_TP_ADD_TC(tp, lio_new_login);
 	ATF_TP_ADD_TC(tp, lio_signs);
