@@ -60,6 +60,7 @@
 #   make sim-soak-storage ... with storage fences and restarts (SEEDS=5000)
 #   make sim-soak-sick   ... with one node whose network is bad (SEEDS=5000)
 #   make sim-soak-shutdown ... with a joint shutdown of all nodes (SEEDS=5000)
+#   make sim-soak-stagger ... with ports that return one by one (SEEDS=2000)
 #   make sim-soak-joins  ... with interrupted joins and reinstalled nodes (SEEDS=5000)
 #   make sim-soak-64     ... with 17 to 64 nodes, a few runs each (slow)
 #   make sim-soak-small  ... with a core that is built with tiny limits
