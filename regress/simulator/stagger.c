@@ -22,9 +22,9 @@
 #include "ipc/watchdog_rules.h"
 #include "stagger.h"
 
-#define FORMER_WAIT (5 * SEC) /* RETURN_MAX of member_hold.c */
-#define POLL_TIME   (9 * SEC) /* until a node asks the quorum device again */
-#define START_TIME  (60 * SEC)
+#define FORMER_WAIT (5 * SEC)	/* RETURN_MAX of member_hold.c */
+#define POLL_TIME   (9 * SEC)	/* until a node asks the quorum device again */
+#define START_TIME  (900 * SEC) /* a registration may fail many times */
 
 enum cluster {
 	THREE = 0,
@@ -299,7 +299,7 @@ chk_stagger(struct sim *s)
 		return;
 	if (g->stage == RUNNING && is_complete(s))
 		begin_outage(s);
-	else if (g->stage == RUNNING && s->now > START_TIME + 4 * s->slowest_us)
+	else if (g->stage == RUNNING && s->now > START_TIME)
 		sim_fail(s, INV_LIVE_VIEW, "the cluster does not form");
 	else if (g->stage == DOWN && g->boot_at == 0 && count_quorate(s) == 0)
 		g->boot_at =

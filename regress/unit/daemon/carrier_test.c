@@ -221,7 +221,7 @@ ATF_TC_BODY(dormant, tc)
 struct row {
 	const char *kind;
 	uint32_t master, link; /* the index of a row is its position, from 1 */
-	bool up;
+	bool up, dormant;
 };
 
 /* Gives these interfaces as the answer to a request, and judges the first. */
@@ -236,11 +236,14 @@ judge_rows(const struct row *rows)
 		uint32_t master_index;
 		struct rtattr link;
 		uint32_t link_index;
+		struct rtattr state;
+		uint8_t operstate[4];
 		struct rtattr info, kind;
 		char name[16];
 	} m = { .head = { sizeof(m), RTM_NEWLINK, NLM_F_MULTI, ++seq, 0 },
 		.master = { RTA_LENGTH(4), IFLA_MASTER },
 		.link = { RTA_LENGTH(4), IFLA_LINK },
+		.state = { RTA_LENGTH(1), IFLA_OPERSTATE },
 		.info = { RTA_LENGTH(RTA_LENGTH(16)), IFLA_LINKINFO },
 		.kind = { RTA_LENGTH(16), IFLA_INFO_KIND } };
 	int ends[2];
@@ -252,6 +255,7 @@ judge_rows(const struct row *rows)
 		m.message.ifi_flags = r->up ? IFF_LOWER_UP : 0;
 		m.master_index = r->master;
 		m.link_index = r->link;
+		m.operstate[0] = r->dormant ? IF_OPER_DORMANT : IF_OPER_UNKNOWN;
 		strlcpy(m.name, r->kind, sizeof(m.name));
 		ATF_REQUIRE(write(ends[1], &m, sizeof(m)) == sizeof(m));
 	}
@@ -268,22 +272,33 @@ judge_rows(const struct row *rows)
 ATF_TC_WITHOUT_HEAD(layers);
 ATF_TC_BODY(layers, tc)
 {
+	static const struct row guests_only[] = {
+		{ "bridge", 0, 0, true, false }, { "tun", 1, 0, false, false },
+		{ "veth", 1, 0, true, false }, { 0 }
+	};
+	static const struct row awaits_login[] = { { "", 0, 0, true, true },
+		{ 0 } };
+
+	ATF_CHECK(judge_rows(guests_only) && !judge_rows(awaits_login));
 	for (unsigned cables = 0; cables < 4; cables++) {
 		const bool a = (cables & 1) != 0, b = (cables & 2) != 0;
-		const struct row bond_under_bridge[] = { { "bridge", 0, 0,
-							     true },
-			{ "tun", 1, 0, true }, { "bond", 1, 0, true },
-			{ "", 3, 0, a }, { "", 3, 0, b }, { 0 } };
+		const struct row bond_under_bridge[] = { { "bridge", 0, 0, true,
+							     false },
+			{ "tun", 1, 0, true, false },
+			{ "bond", 1, 0, true, false }, { "", 3, 0, a, false },
+			{ "", 3, 0, b, false }, { 0 } };
 		const struct row vlan_of_bond_under_bridge[] = {
-			{ "bridge", 0, 0, true }, { "tun", 1, 0, true },
-			{ "vlan", 1, 4, true }, { "bond", 0, 0, true },
-			{ "", 4, 0, a }, { "", 4, 0, b }, { 0 }
+			{ "bridge", 0, 0, true, false },
+			{ "tun", 1, 0, true, false },
+			{ "vlan", 1, 4, true, false },
+			{ "bond", 0, 0, true, false }, { "", 4, 0, a, false },
+			{ "", 4, 0, b, false }, { 0 }
 		};
 		/* The cards are ports of the datapath, not of the address. */
-		const struct row open_vswitch[] = {
-			{ "openvswitch", 2, 0, true },
-			{ "openvswitch", 0, 0, false }, { "", 2, 0, a }, { 0 }
-		};
+		const struct row open_vswitch[] = { { "openvswitch", 2, 0, true,
+							false },
+			{ "openvswitch", 0, 0, false, false },
+			{ "", 2, 0, a, false }, { 0 } };
 
 		ATF_CHECK_EQ(a || b, judge_rows(bond_under_bridge));
 		ATF_CHECK_EQ(a || b, judge_rows(vlan_of_bond_under_bridge));
