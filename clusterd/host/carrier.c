@@ -2,13 +2,14 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * The test of the carrier, for fences, quorum devices and services.  A link has a
- * carrier if the machine has its address and a route to the peer, and the route's
- * interface has a carrier.  A VLAN also needs the carrier of its parent, which
- * the kernel copies up to a second late.  A bond or a bridge needs that of one
- * port, and the ports of guests (tun, veth) do not count: they would keep a
- * bridge up without its cable.  An interface without other ports is judged by
- * its own state.  A dormant one, which awaits 802.1X, has no carrier.
+ * The test of the carrier, for fences, quorum devices and services.  A link has
+ * a carrier if the machine has its address and a route to the peer, and the
+ * route's interface has a carrier.  A VLAN also needs the carrier of its
+ * parent, which the kernel copies up to a second late.  A bond or a bridge
+ * needs that of one port, and the ports of guests (tun, veth) do not count:
+ * they would keep a bridge up without its cable.  An interface without other
+ * ports is judged by its own state.  A dormant interface, which awaits 802.1X,
+ * has no carrier.
  *
  * These requests wait while a driver holds the kernel's lock of the interfaces,
  * so neither the engine nor the parent makes them.

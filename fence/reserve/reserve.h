@@ -78,7 +78,7 @@ struct disk {
 	bool	 shared;		/* its initiator has another key */
 	bool	 foreign;		/* another cluster uses it */
 	unsigned wait;			/* seconds, if the device sets them */
-	uint64_t deadline;		/* keys.11; us of CLOCK_BOOTTIME, or 0 */
+	uint64_t deadline;		/* us of CLOCK_BOOTTIME; 0: none */
 	unsigned nusers;
 	unsigned npaths;		/* those that are up come first */
 	struct path paths[DISK_PATHS_MAX];

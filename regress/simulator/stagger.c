@@ -14,10 +14,12 @@
  *
  * INV_LATE_PORT  If all nodes had lost quorum, no node that runs is fenced or
  *     restarts, unless a port returns too late for a watchdog.  A pair with
- *     two_node loses at most one node.  The survivors of a dead node wait only
- *     once, and are not ended by their watchdogs for that wait.
+ *     two_node loses at most one node, unless one runs a release before 0.3.0
+ *     (member_out.4).  The survivors of a dead node wait only once, and are not
+ *     ended by their watchdogs for that wait.
  */
 
+#include "core/common/version.h"
 #include "core/node/node_internal.h"
 #include "ipc/watchdog_rules.h"
 #include "stagger.h"
@@ -44,6 +46,7 @@ enum stage {
 struct sim_stagger {
 	enum stage stage;
 	bool strict;		  /* the plan promises that no node is lost */
+	bool has_old;		  /* a node has run a release before 0.3.0 */
 	int dead;		  /* the node that dies in the outage, or -1 */
 	uint64_t cut_at, boot_at; /* of the switch; boot_at 0: not yet known */
 	uint64_t last_at;	  /* the last port returns */
@@ -250,13 +253,15 @@ is_lost(const struct sim *s, unsigned i)
 static void
 check_losses(struct sim *s)
 {
-	const struct sim_stagger *g = s->stagger;
+	struct sim_stagger *g = s->stagger;
 	unsigned lost = 0;
 
+	for (unsigned i = 0; i < s->n; i++)
+		g->has_old |= (s->nodes[i].build->features & FEATURE_0_3) == 0;
 	for (unsigned i = 0; i < s->n; i++) {
 		if ((int)i == g->dead || !is_lost(s, i))
 			continue;
-		if (g->strict || (s->race && ++lost > 1))
+		if (g->strict || (s->race && !g->has_old && ++lost > 1))
 			sim_fail(s, INV_LATE_PORT,
 			    "the outage has cost the healthy n%u", i + 1);
 	}

@@ -2,10 +2,10 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Proves carrier_detect() on the kernel's interfaces, in a network namespace, and
- * that fences and services agree with it.  A macvlan stands for a VLAN, and for
- * a bridge's port with a cable.  Not every kernel has bonds and VLANs, so the
- * case "layers" writes the kernel's answers itself.
+ * Proves carrier_detect() on the kernel's interfaces, in a network namespace,
+ * and that fences and services agree with it.  A macvlan stands for a VLAN, and
+ * for a bridge's port with a cable.  Not every kernel has bonds and VLANs, so
+ * the case "layers" writes the kernel's answers itself.
  */
 
 #include <sys/socket.h>

@@ -161,7 +161,7 @@ ATF_TC_BODY(carrier, tc)
 	conf_free(c);
 }
 
-/* Only a fence has a deadline.  It needs no line that an older driver refuses. */
+/* Only a fence has a deadline.  An older driver would refuse a new line. */
 ATF_TC_WITHOUT_HEAD(deadline);
 ATF_TC_BODY(deadline, tc)
 {
