@@ -79,7 +79,7 @@ enum invariant {
 	INV_ENDS,		/* ... no daemon waits without a reason */
 	INV_SPARED,		/* ... no node that had finished is fenced */
 	INV_ADVICE,		/* a next step is safe to follow */
-	INV_LATE_PORT,		/* an outage costs what the plan says; stagger.c */
+	INV_LATE_PORT,		/* an outage costs as planned; stagger.c */
 	INV_MAX
 };
 
