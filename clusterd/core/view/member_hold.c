@@ -18,7 +18,9 @@
  *       view, and only who is not in it.  When that view has lost its quorum
  *       nobody is held any more;
  *   H2  only a node without quorum waits, and once for each loss of quorum.
- *       A node that has reached the quorum device all along does not wait alone;
+ *       A node that has reached the quorum device all along does not wait alone.
+ *       A wait that counted on a silent device begins again when the votes are
+ *       there;
  *   H3  the wait ends before a watchdog would end an engine (ipc/watchdog_rules.h), and
  *       before a node that does not wait passes the coordinator over;
  *   H4  the members order no message while they try to admit a node.  So after
@@ -189,12 +191,9 @@ hold_entered(struct member *m, bool was_primary, struct bus *bus)
 	m->return_until = 0;
 }
 
-/*
- * Could the wanted set bring quorum back, thanks to a voter that has come?  The
- * device always counts, since the round may find it back before a poll does.
- */
+/* Would the wanted set bring quorum back, thanks to a voter that has come? */
 static bool
-quorum_returns(const struct member *m)
+quorum_returns(const struct member *m, bool with_device)
 {
 	static const struct vote_nodes none;
 	struct vote_nodes voters = { .n = 0 };
@@ -206,7 +205,8 @@ quorum_returns(const struct member *m)
 		came |= !view_has(&m->view, w->node, w->inc);
 		vote_add(&voters, w->node);
 	}
-	vote_add(&voters, VOTER_DEVICE);
+	if (with_device)
+		vote_add(&voters, VOTER_DEVICE);
 	return came && electorate_wins(&m->stored.elect, &voters, &none, &t);
 }
 
@@ -262,15 +262,21 @@ bool
 hold_awaits(struct member *m, struct bus *bus)
 {
 	uint16_t node;
+	bool sure;
 
+	/* The round may find the device back before a poll does. */
 	if (m->prim.epoch == 0 || m->view.primary || /* H2 */
-	    m->force != FORCE_NONE || !quorum_returns(m))
+	    m->force != FORCE_NONE || !quorum_returns(m, true))
 		return false;
 	node = straggler(m);
 	if (node == 0)
 		return false;
+	sure = quorum_returns(m, m->device.works);
+	if (sure && m->return_guessed)
+		m->return_until = 0;
 	if (m->return_until != 0)
 		return bus->now < m->return_until;
+	m->return_guessed = !sure;
 	m->return_until = return_limit(m, bus->now);
 	if (m->return_until == bus->now)
 		return false;

@@ -331,6 +331,7 @@ struct member {
 	uint64_t		 quorum_until;	/* our lease ended then, or later */
 	uint64_t		 armed;		/* member_armed() */
 	uint64_t		 return_until;	/* hold_awaits(); 0: it has not yet */
+	bool			 return_guessed; /* that wait needed a silent device */
 	bool			 device_was_away; /* when quorum was lost */
 	bool			 looked;	/* and told; since the last change */
 	uint64_t		 look_at;	/* no need to before; member.c M7 */

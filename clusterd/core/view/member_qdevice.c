@@ -175,7 +175,8 @@ device_yields(struct member *m, struct bus *bus)
 		return false;
 	if (m->yield_view != epoch && (unplugged || several)) {
 		m->yield_view = epoch;
-		m->quorum_until = provider_quorum_until(m);
+		if (m->view.primary)
+			m->quorum_until = provider_quorum_until(m);
 		m->yield_until = bus->now +
 		    yield_time(m,
 			unplugged ?

@@ -224,6 +224,31 @@ ATF_TC_BODY(unpolled_device, tc)
 	}
 }
 
+/* Two of four machines meet long before the others.  The disk stays away. */
+ATF_TC_WITHOUT_HEAD(absent_device);
+ATF_TC_BODY(absent_device, tc)
+{
+	struct site *s = site_new(1);
+	struct conf *c = site_conf(s, 0xf);
+
+	c->quorum.device_votes = 1;
+	c->qdevice.timeout_us = SECOND;
+	c->fence_on_join_delay_us = 5 * SECOND;
+	site_boot(s, 0xf);
+	SITE_REQUIRE(s, site_settle(s, 0xf, 10 * SECOND));
+	site_run(s, 2 * SECOND);
+	set_ports(s, 0xf, false);
+	site_run(s, 20 * SECOND);
+	site_plug(s, 3, true);
+	site_run(s, 20 * SECOND);
+	site_plug(s, 4, true);
+	site_run(s, 3 * SECOND);
+	SITE_REQUIRE(s, !site_primary(s, 0));
+	site_plug(s, 8, true);
+	SITE_REQUIRE(s, site_settle(s, 0xf, 3 * SECOND));
+	site_free(s);
+}
+
 ATF_TC_WITHOUT_HEAD(no_delay);
 ATF_TC_BODY(no_delay, tc)
 {
@@ -411,6 +436,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, late_port);
 	ATF_TP_ADD_TC(tp, late_port_of_pair);
 	ATF_TP_ADD_TC(tp, unpolled_device);
+	ATF_TP_ADD_TC(tp, absent_device);
 	ATF_TP_ADD_TC(tp, no_delay);
 	ATF_TP_ADD_TC(tp, failover_does_not_wait);
 	ATF_TP_ADD_TC(tp, watchdog_counts_yield);
