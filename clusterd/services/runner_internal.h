@@ -51,8 +51,8 @@
  * runner.13  A node waits for a preferred member that is still mounting, for 30
  *     seconds after it first has quorum and the volumes.  Once it has seen a
  *     holder, the time counts from its first quorum, so a late mount of its own
- *     delays no failover.  Registrations and mounts are retried every 5 seconds,
- *     so the wait covers disks that return 15 seconds apart.
+ *     delays no failover.  Registrations and mounts are retried every 5 s, so
+ *     the wait covers disks that return 15 seconds apart.
  */
 
 #ifndef RUNNER_INTERNAL_H

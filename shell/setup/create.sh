@@ -337,13 +337,16 @@ plan_outage() {
 	fi
 	if [ -n "$reset" ]; then
 		plan_watchdog_cost
+		item "The watchdogs leave no time to wait for a late port: the others treat its node as failed."
 	else
 		item "The volume blocks until the links return.  No mount, service or guest ends."
+		item "The ports may return in any order, less than $timeout apart.  A later port costs its node: the others treat that node as failed."
+		item "So does a port that is only a little late, if the outage was so short that another node has kept its quorum."
 	fi
 	[ -n "$unreserved" ] ||
 	    item "Guests with \"failover: reservation\" are paused while their node has no quorum and cannot read its key on the disk."
 	[ -z "$quorum$witness" ] ||
-	    item "But a node that keeps quorum through the ${witness:+witness}${quorum:+quorum disk} treats the others as failed."
+	    item "A node that keeps quorum through the ${witness:+witness}${quorum:+quorum disk} treats the others as failed."
 }
 
 print_plan() {
