@@ -89,7 +89,7 @@ array_body() {
 	lab switch up || atf_fail "the switch stays down"
 	eventually 15 has_race || atf_fail "the nodes do not meet"
 	awaits_race alpha && set -- alpha beta || set -- beta alpha
-	wait $pause
+	wait $pause || atf_fail "the pause was interrupted"
 	rm "$K/silent.$(path_of "$1")"
 	says "$1" "$2: attempt 1 failed"
 	rm "$K/silent.$(path_of "$2")"
