@@ -805,6 +805,17 @@ note_wait_start(struct service *s, const struct service_place *p)
 		s->waits_since = runner.now;
 }
 
+/*
+ * A node whose links have lost the carrier too keeps its view, and the last
+ * reports of the spares, for a failure timeout.  But it cannot store a report.
+ */
+static bool
+is_obstacle_shared(const struct service *s)
+{
+	return strcmp(s->report.obstacle,
+		   runner_find_report(s, runner.args.self)->obstacle) == 0;
+}
+
 void
 service_advance(struct service *s)
 {
@@ -844,6 +855,7 @@ service_advance(struct service *s)
 		recover_wish(s, place.holder);
 	/* After a switch's reboot, a spare may get its carrier back first. */
 	if (place.best == NULL || !runner.view.quorate ||
+	    !is_obstacle_shared(s) ||
 	    (s->net.outside[0] == '\0' && s->net.unplugged[0] == '\0'))
 		s->plugged_at = runner.now;
 	if (!advance_move(s, members))
