@@ -9,6 +9,8 @@
  * runner_guard.2  A service is new from the moment at which this node finds its
  *     units in no record, until any node has held it.  Only a new service waits
  *     while a member is unguarded, so no failover, boot or upgrade waits.
+ * runner_guard.3  A new service also waits until no member reports that wait.
+ *     Otherwise the last node to load its guard would be the only spare.
  */
 
 #include "runner_internal.h"
@@ -39,7 +41,7 @@ is_held_anywhere(const struct service *s)
 	return false;
 }
 
-/* runner_guard.2 */
+/* runner_guard.2 and 3 */
 void
 guard_advance(struct service *s, const struct service_member *members)
 {
@@ -48,8 +50,14 @@ guard_advance(struct service *s, const struct service_member *members)
 		(void)service_set_new(s->entry->name, false);
 		s->guard.is_new = false;
 	}
-	s->guard.awaited = false;
-	for (unsigned i = 0; s->guard.is_new && i < runner.view.nmembers; i++)
-		s->guard.awaited |= service_has_report(&members[i]) &&
-		    members[i].report.unguarded;
+	s->guard.awaited = s->guard.lags = false;
+	for (unsigned i = 0; s->guard.is_new && i < runner.view.nmembers; i++) {
+		const struct service_report *r = &members[i].report;
+
+		if (!service_has_report(&members[i]))
+			continue;
+		s->guard.awaited |= r->unguarded;
+		s->guard.lags |= members[i].node != runner.args.self &&
+		    strcmp(r->obstacle, GUARD_AWAITED) == 0;
+	}
 }

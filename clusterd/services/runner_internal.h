@@ -157,6 +157,7 @@ struct disk_state {
 struct guard_state {
 	bool		 is_new, was_held;
 	bool		 awaited;	/* a member lacks the guard */
+	bool		 lags;		/* another one still reports that */
 };
 
 /* The runs of the program check; see runner_check.c. */
@@ -332,7 +333,9 @@ void	 failover_settle(struct service *, const struct service_place *);
 
 /* runner_guard.c */
 void	 guard_note_probe(struct service *, const struct units_probe *);
-/* Sets guard.awaited. */
+#define GUARD_AWAITED \
+	"the service is new, and a member lacks its guard; see: health"
+/* Sets guard.awaited and guard.lags. */
 void	 guard_advance(struct service *, const struct service_member *);
 
 /* runner_guest.c */

@@ -281,8 +281,7 @@ update_readiness(struct service *s)
 	if (why == NULL && s->net.unplugged[0] != '\0')
 		why = s->net.unplugged;
 	if (why == NULL && s->guard.awaited)
-		why =
-		    "the service is new, and a member lacks its guard; see: health";
+		why = GUARD_AWAITED;
 	s->report.mounting = why == NULL &&
 	    (!has_volumes(s) || unexamined ||
 		(s->entry->nready > 0 && !s->ready.judged));
@@ -848,7 +847,8 @@ service_advance(struct service *s)
 		    runner.now - s->waits_since);
 		if (s->wish.verb == WISH_STOP)
 			chosen = pause_may_lock(s, self, &place);
-		chosen &= runner.view.quorate && s->probed && !s->guard.awaited;
+		chosen &= runner.view.quorate && s->probed &&
+		    !s->guard.awaited && !s->guard.lags;
 	}
 	ready_advance(s, members, &place);
 	if (s->unread[0] != '\0')

@@ -169,6 +169,20 @@ ATF_TC_BODY(guards, tc)
 	AWAIT(5 * SECOND, runs_on(BETA));
 }
 
+/* runner_guard.3: alpha is slow to notice that the last guard is loaded. */
+ATF_TC_WITHOUT_HEAD(last_guard);
+ATF_TC_BODY(last_guard, tc)
+{
+	farm_begin(GUARDED);
+	last->etc_full = true;
+	farm_run(MINUTE);
+	alpha->wakes_at = beta->wakes_at = farm.now + 10 * SECOND;
+	last->etc_full = false;
+	AWAIT(9 * SECOND, !cluster_get_report(0, GAMMA).unguarded);
+	SOON(count_starts() == 1);
+	SOON(runs_on(ALPHA));
+}
+
 /* The alerts rely on this count, which a new runner keeps. */
 ATF_TC_WITHOUT_HEAD(interruptions);
 ATF_TC_BODY(interruptions, tc)
@@ -203,5 +217,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, dead_spares);
 	ATF_TP_ADD_TC(tp, announcements);
 	ATF_TP_ADD_TC(tp, guards);
+	ATF_TP_ADD_TC(tp, last_guard);
 	return atf_no_error();
 }
