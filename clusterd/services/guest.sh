@@ -22,8 +22,10 @@ umask 077
 # These are enum guest_status.
 ABORTED=10 COPYING=11 UNMOUNTED=12 NO_MEDIUM=13 FLAWED=14 OUTDATED=15 DOWN=16 IO_ERROR=17
 NO_BASE=18 REFUSED=19
+ASK_SECONDS=10
 SERVICES=/run/clusterd/services QEMU_LOGS=/var/log/libvirt/qemu
-USAGE='usage: clusterd-guest check NAME XML'
+USAGE='usage: clusterd-guest check NAME XML
+       clusterd-guest adopt NAME FOLDER'
 NEWLINE='
 '
 
@@ -45,7 +47,7 @@ ask_at() {
 }
 
 ask() {
-	ask_at qemu:///system 10 "$@"
+	ask_at qemu:///system "$patience" "$@"
 }
 
 # Prints libvirt's words in the answer as one line.
@@ -156,17 +158,17 @@ return_files() (
 
 # --- the unit ----------------------------------------------------------------
 
-# create_guest XML MOUNT...: libvirt may first examine a new qemu, or wait for the
-# volume, so only start_timeout limits these calls.
+# create_guest XML MOUNT...
 create_guest() {
-	ask_at qemu:///system 0 capabilities || fail_libvirt
+	ask capabilities || fail_libvirt
 	find_owner
 	check_node "$@"
 	! find_qemu || fail "a qemu of $name exists already, and its memory may be out of date"
 	print_fact file | xargs -r -d '\n' chown -h -- "$(print_fact owner)" || exit 1
 	print_xml >"$state/xml" && print_first_record >"$state/disks" || exit 1
-	ask_at qemu:///system 0 create --paused "$state/xml" ||
-	    fail "libvirt cannot start $name: $(quote_error)"
+	[ -z "$(print_fact tpm)" ] || load_tpm "$1" ||
+	    fail "the TPM's state cannot be written to $TPMS; see: journalctl -u clusterd-guest@$name"
+	ask create --paused "$state/xml" || fail "libvirt cannot start $name: $(quote_error)"
 }
 
 # Sets answer.  A restart of libvirt's daemon must not cost the only copy.
@@ -185,12 +187,28 @@ follow_daemon() {
 	{ tail --pid="$_daemon" -f /dev/null && echo 1 >"$_scope/cgroup.kill"; } >/dev/null 2>&1 &
 }
 
+# start_tpm XML MOUNT...: before the guest runs.
+start_tpm() {
+	if [ -n "$arrived" ]; then
+		grep -q "<backend type='emulator'" "$state/arrived" || return 0
+	else
+		[ -n "$(print_fact tpm)" ] || return 0
+		end_first_boot "$1" ||
+		    fail "the TPM's state cannot be written to $1.tpm: check the volume's free space"
+	fi
+	follow_tpm "$1"
+}
+
+# libvirt may examine a new qemu, run a hook, or wait for the volume in the start of
+# another guest.  So only start_timeout limits the calls, until the guest runs.
 start_guest() {
+	patience=0 arrived=''
+	! has_move arrived, || arrived=yes
 	! grep -qs " failover=" "$SERVICES/$name.held" || failover=yes
 	rm -rf "$state" && mkdir -p "$state" || exit 1
-	has_move arrived, || with_entry create_guest # guest.2
+	[ -n "$arrived" ] || with_entry create_guest # guest.2
 	await_state
-	if has_move arrived,; then
+	if [ -n "$arrived" ]; then
 		until (dump_guest "$state/live"); do
 			sleep 0.2
 			await_state
@@ -202,14 +220,16 @@ start_guest() {
 		ask destroy "$uuid"
 		fail "libvirt has started $name outside its slice; see: systemctl status systemd-machined"
 	fi
+	with_entry start_tpm
 	[ -e "$SERVICES/$name.permit" ] || fail "this node no longer has the service $name"
 	[ -z "$failover" ] || follow_daemon
-	if [ "$answer" != running ] && ! ask_at qemu:///system 0 resume "$uuid"; then
+	if [ "$answer" != running ] && ! ask resume "$uuid"; then
 		_why=$(quote_error)
 		await_state
 		[ "$answer" = running ] || fail "libvirt cannot resume $name: $_why"
 	fi
-	! has_move arrived, || announce_guest
+	patience=$ASK_SECONDS
+	[ -z "$arrived" ] || announce_guest
 	echo "$pid" >"$state/pid"
 }
 
@@ -246,9 +266,12 @@ main() {
 	esac
 	[ $# -ge 2 ] || usage
 	verb=$1 name=$2 state=/run/clusterd/guests/$2 owner='' role='' failover=''
+	patience=$ASK_SECONDS
 	shift 2
 	[ "$verb" != test-failover ] || verb=test failover=yes
-	case $name in '' | -* | *[!A-Za-z0-9_-]*) usage ;; esac
+	case $name in '' | -* | *[!A-Za-z0-9_-]*)
+		fail "$USAGE${NEWLINE}NAME has only letters, digits, - and _; virsh domrename renames a guest" 64 ;;
+	esac
 	case $verb,$# in
 	send,3 | copy,3 | abort,1)
 		case $1 in '' | *[!0-9]*) usage ;; esac
@@ -259,6 +282,7 @@ main() {
 	case $verb,$# in
 	ready,[1-9]*) check_node "$@" ;;
 	check,1) check_file "$1" ;;
+	adopt,1) adopt_guest "$1" ;;
 	test,1 | test,2) usage ;;
 	test,[1-9]*) test_node "$@" ;;
 	watch,1) volumes=$1 && with_entry watch_guest ;;

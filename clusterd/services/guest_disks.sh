@@ -14,6 +14,8 @@
 # guest_disks.3  The record is replaced in place.  That needs no free space, and no
 #     lock of a directory for which other programs would wait.
 # guest_disks.4  Only a change of the writable disks delays a stop or a migration.
+# guest_disks.5  No node boots a <backingStore> that omits the base of an image, or that
+#     gives a base to a new disk whose image has none.
 
 LEFT_MAX=32 # each backup by a snapshot leaves one overlay
 
@@ -26,8 +28,9 @@ print_first_record() {
 	print_fact disk | sort -u | sed 's/^/live=/'
 }
 
+# print_sealed TEXT
 print_sealed() {
-	printf 'format=1\n%s\nsum=%s\n' "$record" "$(printf '%s\n' "$record" | cksum)"
+	_sum=$(printf '%s\n' "$1" | cksum) && printf 'format=1\n%s\nsum=%s\n' "$1" "$_sum"
 }
 
 # read_record XML SECONDS: sets record, or fails and sets why.
@@ -40,18 +43,27 @@ read_record() {
 		return
 	fi
 	record=$(printf '%s\n' "$_text" | sed '1d; $d')
-	[ "$_text" = "$(print_sealed)" ]
+	[ "$_text" = "$(print_sealed "$record")" ]
+}
+
+refuse_chain() {
+	refuse $OUTDATED "remove each <backingStore> from the guest's XML, because it differs from the base of $_disk; the XML is $1"
 }
 
 # check_record XML: guest_disks.1, against the facts of that file.  A report cuts long
 # texts, so no path follows "remove".
 check_record() {
+	_disk=$(print_fact skipping | head -n 1) # guest_disks.5
+	[ -z "$_disk" ] || refuse_chain "$1"
 	{ [ "$role" = holder ] && record=$(cat "$state/disks" 2>/dev/null); } ||
 	    read_record "$1" 0 || fail "$1.disks cannot be read: $why; if the XML names the guest's current disks, remove that file"
 	[ -n "$record" ] || return 0
 	_disk=$(print_recorded live | grep -m 1 -vxF -e "$(print_recorded boot; print_fact disk)")
 	[ -z "$_disk" ] ||
-	    refuse $OUTDATED "the guest has written to $_disk: name that and its format in $1; to give it up, stop the service and remove the .disks file beside the XML"
+	    refuse $OUTDATED "the guest has written to $_disk: name that and its format, without <backingStore>, in $1; to give it up, stop the service and remove the .disks file beside the XML"
+	_disk=$(print_recorded live | grep -vxF -e "$(print_recorded boot)" |
+	    grep -m 1 -xF -e "$(print_fact extended)")
+	[ -z "$_disk" ] || refuse_chain "$1"
 	_disk=$(print_recorded left | grep -m 1 -xF -e "$(print_fact disk)")
 	[ -z "$_disk" ] ||
 	    refuse $OUTDATED "the guest has left $_disk: correct $1; to return to that disk, stop the service and remove the .disks file beside the XML"
@@ -98,7 +110,7 @@ note_disks() {
 # With uutils, a sync without -d waits for every file system of the host, and timeout
 # cannot send SIGKILL to a process group.
 write_record() {
-	flock 7 && record=$(cat "$state/disks") && print_sealed >"$state/sealed" || return
+	flock 7 && record=$(cat "$state/disks") && print_sealed "$record" >"$state/sealed" || return
 	# shellcheck disable=SC2016 # a script
 	_why=$(timeout 5 sh -ec '
 	    [ -e "$2/changed" ] || ! cmp -s "$2/sealed" "$1.disks" || exit 0

@@ -33,7 +33,7 @@ check_live() {
 check_job() {
 	ask domjobinfo "$uuid" || fail "libvirt does not answer on the source: $(quote_error)"
 	printf '%s\n' "$answer" | grep -q '^Job type: *None' ||
-	    fail "a backup or another job of libvirt is running: repeat the command after it; see: virsh domjobinfo $name"
+	    fail "a backup or another job of libvirt is running: repeat the command after it, or end it with: virsh domjobabort $name"
 }
 
 # check_link ERROR
@@ -44,25 +44,16 @@ check_link() {
 	esac
 }
 
-# reach_target NODE HOST: sets uri, and answer to the figures of that node's memory.
+# reach_target NODE HOST: sets uri.
 reach_target() {
 	_why=''
 	for _host; do
 		uri="qemu+ssh://$_host/system?no_tty=1&$tag"
-		! ask_at "$uri" 15 nodememstats || return 0
+		! ask_at "$uri" 15 hostname || return 0
 		_why=${_why:-$(quote_error)}
 	done
 	check_link "$_why"
 	fail "root cannot reach libvirt on $1 by ssh, with a key that has no passphrase: $_why"
-}
-
-# The rule is that of runner_guest.c, with the memory of the running guest.
-check_memory() {
-	_free=$(printf '%s\n' "$answer" |
-	    awk -F : '/^(free|buffers|cached)/ { n += $2 } END { printf "%d", n / 1024 }')
-	_needed=$(print_fact memory)
-	[ "$_free" -ge "$_needed" ] ||
-	    fail "$1 has $_free MiB of memory left, and the guest needs $_needed: choose another node"
 }
 
 # libvirt 9 replaces the cause with the end of its own connection to the target.  Its
@@ -89,10 +80,10 @@ copy_guest() {
 	*:*) address=[$3] ;;
 	*) address=$3 ;;
 	esac
+	echo "$address" >"$job/address"
 	find_qemu || fail "the guest does not run"
 	with_entry check_live
 	reach_target "$2" "$address"
-	check_memory "$2"
 	check_job
 	stat -c '%i %s' "$QEMU_LOGS/$name.log" >"$job/offset" 2>/dev/null
 	[ ! -e "$job/aborted" ] || fail "the migration was aborted"
@@ -220,13 +211,31 @@ cut_connection() {
 	    cut -d / -f 3) 2>/dev/null
 }
 
+# Prints both ends of each connection of qemu to the target's ports for migrations.
+list_streams() {
+	find_qemu && read -r _address <"$job/address" &&
+	    ss -Htnp "dst $_address and dport >= :49152 and dport <= :49215" |
+	    awk -v process=",pid=$pid," 'index($0, process) { print $4, $5 }'
+} 2>/dev/null
+
+# qemu waits in a send on a dead link, and its monitor with it.  ss may be missing, and
+# skips a socket in silence if the kernel cannot close it.
+cut_streams() {
+	list_streams | while read -r _source _target; do
+		ss -K "src $_source and dst $_target" >/dev/null 2>&1
+	done
+}
+
 abort_migration() {
 	_began=$(date +%s)
 	until end_migration; do
 		_seconds=$(($(date +%s) - _began))
-		[ $_seconds -lt 3 ] || cut_connection
-		[ $_seconds -lt 6 ] ||
-		    fail "libvirt has not ended the migration; see: virsh domjobinfo $name"
+		[ $_seconds -lt 3 ] || { cut_connection; cut_streams; }
+		if [ $_seconds -ge 6 ]; then
+			[ -z "$(list_streams)" ] ||
+			    fail "qemu waits for the target, and this kernel cannot close that connection: repair the first link"
+			fail "libvirt has not ended the migration; see: virsh domjobinfo $name"
+		fi
 		sleep 0.2
 	done
 	[ -e "$job/copied" ] || exit $ABORTED

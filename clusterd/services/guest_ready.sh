@@ -43,22 +43,24 @@ check_node() {
 	*) read_facts guest "$@" ;;
 	esac
 	check_record "$1"
+	check_tpm "$1"
 	[ -z "$failover" ] || check_passed
 	[ "$verb" != check ] || return 0
 	# Otherwise "virsh start" or autostart would run the guest without the lock.
 	_defined=$(printf '%s\n' "$_domains" | sed -n \
 	    -e "/^$(print_fact uuid) /I{s/ .*//p;q}" -e "s/^\([^ ]*\) $name *\$/\1/p")
 	[ -z "$_defined" ] ||
-	    fail "libvirt has its own definition here, whose edits do not apply: type virsh undefine --keep-nvram $_defined, and edit $1"
+	    fail "libvirt has its own definition here, whose edits do not apply: type virsh undefine --keep-nvram --keep-tpm $_defined, and edit $1"
 	# The second look excuses a qemu that has just exited.
 	! find_qemu || is_in_slice || ! find_qemu ||
 	    fail "$name runs here outside its service: shut it down with virsh shutdown $uuid"
 }
 
+# check_uuid NAME: no guest runs here with that UUID, except one of that name.
 check_uuid() {
 	_domains=$(list_domains) || exit
 	_other=$(printf '%s\n' "$_domains" |
-	    sed -n "/ $name *\$/d; s/ *\$//; s/^$(print_fact uuid) *//Ip")
+	    sed -n "/ ${1:-.none} *\$/d; s/ *\$//; s/^$(print_fact uuid) *//Ip")
 	[ -z "$_other" ] ||
 	    fail "the guest $_other has the same UUID: give one of the two a new <uuid>, from uuidgen"
 }
@@ -73,6 +75,17 @@ is_on_volume() {
 	return 1
 }
 
+# is_unreadable PATH: for qemu, which libvirt also gives its user's groups.  The shell's
+# test obeys an ACL, and that of uutils does not.  A failure of chroot proves nothing.
+is_unreadable() {
+	_user=$(print_fact owner)
+	_groups=$(id -G -- "$(echo "${_user%%:*}" | tr -d +)" 2>/dev/null | tr ' ' ,)
+	# shellcheck disable=SC2016 # a script
+	chroot --userspec="$_user" ${_groups:+"--groups=$_groups"} / \
+	    sh -c 'test -r "$1" || exit 3' sh "$1" 2>/dev/null
+	[ $? = 3 ]
+}
+
 # check_path KIND PATH XML MOUNT...
 check_path() {
 	_kind=$1 _status=1
@@ -83,8 +96,7 @@ check_path() {
 	fi
 	_why="the guest's file $1 is missing: restore it, or copy it to this node"
 	if [ -e "$1" ]; then
-		[ "$_kind" = needs ] || chroot --userspec="$(print_fact owner)" / test -r "$1" 2>/dev/null
-		[ $? = 1 ] || return 0
+		[ "$_kind" != needs ] && is_unreadable "$1" || return 0
 		_why="qemu's user cannot read $1: correct the modes of the file and its directories"
 	elif [ "$_kind" = medium ]; then
 		doubt="the CD-ROM $1 is missing: put it on a volume, or eject it and remove it from the XML"
@@ -153,7 +165,7 @@ examine_node() {
 	fi
 	owner=$(cat "$state.owner" 2>/dev/null)
 	check_node "$@"
-	check_uuid
+	check_uuid "$name"
 	check_needs "$@"
 	[ -z "$owner" ] || check_values "$1"
 }
@@ -163,13 +175,15 @@ test_node() {
 	role=$1
 	shift
 	examine_node "$@"
+	[ -z "$(print_fact transient)" ] ||
+	    doubt=${doubt:-"the guest can neither fail over nor migrate with a <transient/> disk: remove that element"}
 	printf '%s %s\n' "$(print_fact memory)" "$doubt"
 	exit $result
 }
 
 # check_file XML: for the administrator, before the guest has an entry.
 check_file() {
-	role=stopped
+	role=stopped patience=0
 	set -- "$(realpath -sm -- "$1")"
 	while IFS= read -r _mount; do
 		[ -z "$_mount" ] || set -- "$@" "$_mount"
@@ -177,7 +191,7 @@ check_file() {
 	$(findmnt -nl -t fuse.gfs,fuseblk.gfs,gfs2 -o TARGET)
 	EOF
 	is_on_volume "$1" "$@" || fail "$1 is not on a mounted volume: move it there"
-	ask_at qemu:///system 120 capabilities
+	ask capabilities
 	examine_node "$@"
 	[ -z "$doubt" ] || fail "$doubt"
 }

@@ -36,6 +36,7 @@ watch_guest() {
 	[ -e "$state/pid" ] && find_qemu && is_in_slice || return 0
 	! grep -qs 1 "$(print_scope)/cgroup.freeze" || # service_freeze.2
 	    fail "the guest is paused until its node is known not to be fenced; see: why fence" $DOWN
+	[ "$volumes" != free ] || compare_tpm "$1"
 	if record_change "$1" && [ "$volumes" = free ] && write_record "$1"; then
 		[ "$(print_recorded boot | sort -u)" = "$(print_recorded live)" ] || return_files "$@"
 	fi
@@ -44,7 +45,7 @@ watch_guest() {
 	case $answer in
 	running* | "in shutdown"* | "shut off"* | "paused (shutting down)") ;;
 	"paused (I/O error)")
-		fail "the guest is paused by an I/O error, and resumes when its volumes work and have space" $IO_ERROR ;;
+		fail "the guest is paused by an I/O error, and resumes when its volumes work and have space; if a backup's scratch file has filled a disk, type there  virsh domjobabort $name" $IO_ERROR ;;
 	paused*) fail "the guest is $answer: to continue it, type there  virsh resume $uuid" $DOWN ;;
 	pmsuspended*) fail "the guest has suspended itself: type there  virsh dompmwakeup $uuid" $DOWN ;;
 	*) fail "the guest is $answer: stop and start its service" $DOWN ;;

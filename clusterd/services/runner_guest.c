@@ -151,23 +151,18 @@ follow_changes(struct service *s)
 	g->stamp = stamp;
 }
 
-/* The source of a migration gets the same sum from libvirt. */
+/* The line "Cached" would include the guests with shared memory. */
 static bool
 lacks_memory(uint64_t mib)
 {
-	static const char *const keys[] = { "\nMemFree:", "\nBuffers:",
-		"\nCached:" };
+	static const char key[] = "\nMemAvailable:";
 	char text[512];
 	const char *p;
-	uint64_t kib = 0;
 
-	if (mib == 0 ||
-	    small_file_text("/proc/meminfo", text, sizeof(text)) <= 0)
-		return false;
-	for (size_t i = 0; i < NITEMS(keys); i++)
-		if ((p = strstr(text, keys[i])) != NULL)
-			kib += strtoull(p + strlen(keys[i]), NULL, 10);
-	return kib / 1024 < mib;
+	return mib != 0 &&
+	    small_file_text("/proc/meminfo", text, sizeof(text)) > 0 &&
+	    (p = strstr(text, key)) != NULL &&
+	    strtoull(p + strlen(key), NULL, 10) / 1024 < mib;
 }
 
 /* The detail is that of the last of these findings. */

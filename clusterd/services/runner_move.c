@@ -183,6 +183,9 @@ find_abort(const struct service *s, const struct service_report *target)
 		return "the target is not a member; see: nodes";
 	if (target->obstacle[0] != '\0' && !target->mounting)
 		return target->obstacle;
+	if (m->phase == MOVE_QUEUED &&
+	    (target->guest & GUEST_LACKS_MEMORY) != 0)
+		return "the target has too little memory left: choose another node";
 	if (m->phase == MOVE_SENDING && get_phase(s, target) != MOVE_RECEIVING)
 		return "the target has ended its copy; see the log there";
 	/* Both would keep the guest paused at the switch. */

@@ -114,7 +114,8 @@ follow_record(struct service *s)
 	struct guest_watch *w = &s->guest.watch;
 
 	if (!s->held || s->state < SERVICE_RUNNING ||
-	    !guest_read_file(GUEST_UNWRITTEN, s->entry, w->unwritten))
+	    (!guest_read_file(GUEST_UNWRITTEN, s->entry, w->unwritten) &&
+		!guest_read_file(GUEST_UNCOPIED, s->entry, w->unwritten)))
 		w->written_at = runner.now;
 	else {
 		w->is_urgent = true;

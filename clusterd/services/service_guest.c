@@ -120,7 +120,7 @@ name_file(enum guest_file file, const struct conf_service *s,
     char path[PATH_MAX])
 {
 	static const char *const ends[] = { ".xml", "/disks", "/unwritten",
-		"/error" };
+		"/error", "/uncopied" };
 
 	(void)snprintf(path, PATH_MAX, "/run/%s/%s%s",
 	    file == GUEST_STATUS ? "libvirt/qemu" : "clusterd/guests", s->name,

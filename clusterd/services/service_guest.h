@@ -30,7 +30,8 @@ enum guest_status {
 enum guest_role { GUEST_STOPPED, GUEST_SPARE, GUEST_HOLDER };
 
 /* Files in /run, of libvirt and of the script. */
-enum guest_file { GUEST_STATUS, GUEST_DISKS, GUEST_UNWRITTEN, GUEST_FAILURE };
+enum guest_file { GUEST_STATUS, GUEST_DISKS, GUEST_UNWRITTEN, GUEST_FAILURE,
+	GUEST_UNCOPIED };
 
 #define GUEST_SCRIPT_US UINT64_C(60000000)
 

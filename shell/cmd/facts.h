@@ -9,6 +9,8 @@
 #ifndef FACTS_H
 #define FACTS_H
 
+#include <limits.h>
+
 #include "config/conf.h"
 #include "shell/ui/shell.h"
 
@@ -32,6 +34,22 @@ int	 facts_flush(struct shell *, int ex);
 
 /* cmd_config.c: rows for config_print_warnings(); none for an invalid file. */
 struct table *facts_list_warnings(const struct facts_file *);
+
+/* facts_chain.c */
+enum { FACTS_LAYERS = 79 };
+
+/* The images of one disk, from the top, as a guest's XML names them. */
+struct facts_chain {
+	unsigned	 n;
+	struct facts_layer {
+		char	 path[PATH_MAX];
+		bool	 is_qcow2;
+		bool	 is_end;	/* an empty <backingStore/> */
+	}		 layers[FACTS_LAYERS];
+};
+
+/* Returns the name of the fact for a wrong chain, or NULL. */
+const char *facts_judge_chain(const struct facts_chain *);
 
 /* facts_guest.c */
 int	 facts_print_guest(struct shell *, char *const *words, unsigned n);

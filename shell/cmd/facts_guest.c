@@ -14,6 +14,11 @@
  *   medium            the same for a CD-ROM, which is left out if it is missing
  *   exposed           a file that breaks facts_guest.4, if libvirt labels it
  *   passed            the kind of a device of the host that the guest drives
+ *   tpm               the version of an emulated TPM
+ *   storage           any disk, medium, shared folder or nvram
+ *   nvram             the file of UEFI's variables, or "default"
+ *   transient         a disk whose writes libvirt discards
+ *   skipping, extended   a disk with a wrong <backingStore>; see facts_chain.c
  *   interface, network, port
  *
  * --guest-spare examines no image on the MOUNTs (guest_ready.1).  --guest-live
@@ -26,6 +31,7 @@
  *     other.  libvirt does label later files, such as those of a backup.
  * facts_guest.4  A file gets a new owner only if no other user than root can
  *     change where its path leads.
+ * facts_guest.5  The printed XML keeps libvirt from deleting a TPM's state.
  */
 
 #include <ctype.h>
@@ -46,7 +52,7 @@
 
 enum {
 	XML_MAX = 1 << 20,
-	PLACE_LEN = 1024,
+	PLACE_LEN = FACTS_LAYERS * (sizeof("/backingStore") - 1),
 	UUID_LEN = 36,
 	LINKS_MAX = 40,
 	WORD_LEN = 32
@@ -69,10 +75,11 @@ struct guest {
 	char image[PATH_MAX];  /* a <source> that libvirt would label */
 	char policy[WORD_LEN]; /* its startupPolicy */
 	char bridge[WORD_LEN], port[WORD_LEN];
+	struct facts_chain chain;	     /* of the current disk */
 	double unit, memory, current_memory; /* in MiB */
 	bool is_spare, is_live;
 	bool readonly, is_cdrom, is_transient;
-	bool has_hugepages, has_exposed_file;
+	bool has_hugepages, has_exposed_file, in_emulator;
 	bool has_name, has_uuid, has_nvram, needs_nvram, refused;
 };
 
@@ -314,14 +321,23 @@ end_storage(struct guest *g)
 	const char *path = g->source[0] == '\0' && is_at(g, NVRAM) ?
 	    g->text + strspn(g->text, BLANKS) :
 	    g->source;
+	const char *flaw;
 
 	g->has_nvram |= is_at(g, NVRAM) && path[0] != '\0';
+	if (is_at(g, NVRAM))
+		print_fact(g, "nvram", path);
+	if (g->is_transient)
+		print_fact(g, "transient", path);
+	print_fact(g, "storage", path);
 	if (is_at(g, NVRAM) && g->source[0] == '\0' && path[0] != '\0')
 		add_nvram_source(g, path);
 	if (is_at(g, DEVICES "disk") && !g->readonly && !g->is_transient)
 		print_fact(g, "disk", path[0] != '\0' ? path : g->type);
 	if (g->is_live)
 		return;
+	if (is_at(g, DEVICES "disk") && !g->is_spare &&
+	    (flaw = facts_judge_chain(&g->chain)) != NULL)
+		print_fact(g, flaw, path);
 	if (g->readonly && path[0] == '/' && !is_at(g, DEVICES "disk"))
 		print_fact(g, "needs", path);
 	else if (g->readonly && path[0] == '/' &&
@@ -346,11 +362,63 @@ note_firmware(struct guest *g, const char **attributes)
 		    !has_attribute(attributes, "stateless", "yes") &&
 		    (g->needs_nvram ||
 			has_attribute(attributes, "type", "pflash"));
-	if (is_at(g, DEVICES "tpm/backend") &&
-	    has_attribute(attributes, "type", "emulator"))
+}
+
+/* facts_guest.5.  Call it after the start tag has been copied. */
+static void
+note_tpm(struct guest *g, const char **attributes)
+{
+	const char *keeps = get_attribute(attributes, "persistent_state");
+	bool is_empty;
+
+	if (is_at(g, DEVICES "tpm/backend")) {
+		g->in_emulator = has_attribute(attributes, "type", "emulator");
+		if (g->in_emulator)
+			print_fact(g, "tpm",
+			    get_attribute(attributes, "version"));
+	}
+	if (!g->in_emulator || g->is_live || g->xml.err)
+		return;
+	if (is_at(g, DEVICES "tpm/backend/source"))
 		refuse(g,
-		    "the guest's emulated TPM would lose its keys at each boot: remove <tpm> from %s if the guest needs none",
+		    "the cluster keeps the TPM's state itself: remove the <source> of the <tpm> from %s, and see clusterd-guest(8)",
 		    g->file);
+	if (!is_at(g, DEVICES "tpm/backend"))
+		return;
+	if (!has_attribute(attributes, "version", "2.0") ||
+	    strcmp(keeps, "no") == 0)
+		refuse(g,
+		    "an emulated TPM needs version='2.0', and no persistent_state='no', in its <backend> in %s",
+		    g->file);
+	if (keeps[0] != '\0')
+		return;
+	is_empty = g->xml.data[g->xml.len - 2] == '/';
+	g->xml.len -= is_empty ? 2 : 1;
+	add_markup(g, " persistent_state='yes'");
+	add_markup(g, is_empty ? "/>" : ">");
+}
+
+/* Collects the layers of a disk, which each <backingStore> nests deeper. */
+static void
+note_layer(struct guest *g, const char **attributes)
+{
+	static const char lower[] = "/backingStore";
+	const char *rest = g->place + strlen(DEVICES "disk");
+	struct facts_layer *layer = g->chain.layers;
+
+	if (!is_at(g, DEVICES "disk*"))
+		return;
+	for (; strncmp(rest, lower, strlen(lower)) == 0; rest += strlen(lower))
+		layer++;
+	if (rest[0] == '\0') {
+		g->chain.n = (unsigned)(layer - g->chain.layers) + 1;
+		/* libvirt ends the chain at an element without a type. */
+		*layer = (struct facts_layer){ .is_end = g->chain.n > 1 &&
+			    has_attribute(attributes, "type", "") };
+	} else if (strcmp(rest, "/source") == 0 && layer->path[0] == '\0')
+		(void)strlcpy(layer->path, get_source(attributes), PATH_MAX);
+	else if (strcmp(rest, "/driver") == 0 || strcmp(rest, "/format") == 0)
+		layer->is_qcow2 = has_attribute(attributes, "type", "qcow2");
 }
 
 static void
@@ -505,8 +573,9 @@ start_element(void *arg, const char *name, const char **attributes)
 	note_storage(g, attributes);
 	note_needs(g, attributes);
 	note_passed(g, attributes);
-	if (!g->is_live)
-		note_firmware(g, attributes);
+	note_firmware(g, attributes);
+	if (!g->refused)
+		note_layer(g, attributes);
 	if (is_at(g, "/domain/seclabel"))
 		g->in_label = has_attribute(attributes, "model", "dac") &&
 		    has_attribute(attributes, "type", "static");
@@ -516,6 +585,7 @@ start_element(void *arg, const char *name, const char **attributes)
 		g->omitted = strlen(g->place);
 	XML_DefaultCurrent(g->parser);
 	keep_owner(g, attributes);
+	note_tpm(g, attributes);
 }
 
 static void
@@ -579,7 +649,9 @@ parse_text(struct guest *g, const char *text, int len)
 		refuse(g,
 		    "%s has no <domain> with a <name> and a valid <uuid>: write it with virsh dumpxml",
 		    g->file);
-	if (g->needs_nvram && !g->has_nvram)
+	if (g->needs_nvram && !g->has_nvram && g->is_live)
+		print_fact(g, "nvram", "default");
+	else if (g->needs_nvram && !g->has_nvram)
 		refuse(g,
 		    "the guest's UEFI variables would be lost at each boot: name a file on a volume in <nvram> of %s",
 		    g->file);

@@ -57,6 +57,7 @@ print_jobs(struct shell *sh)
 	return EX_DONE;
 }
 
+/* Prints a mount point whose units the daemon may restart. */
 static bool
 print_folder(void *out, const struct cl_field *f, unsigned n)
 {
@@ -65,11 +66,19 @@ print_folder(void *out, const struct cl_field *f, unsigned n)
 	return true;
 }
 
-/* Prints the mount points whose units the daemon may restart. */
-static int
-print_folders(struct shell *sh)
+static bool
+print_volume(void *out, const struct cl_field *f, unsigned n)
 {
-	int error = shell_show(sh, "fs", "", print_folder, sh->out);
+	facts_print(out, "%s=%s", field_str(f, n, "fs"),
+	    field_str(f, n, "mount"));
+	return true;
+}
+
+static int
+print_mounts(struct shell *sh,
+    bool (*print)(void *, const struct cl_field *, unsigned))
+{
+	int error = shell_show(sh, "fs", "", print, sh->out);
 
 	return error == 0 ? EX_DONE : shell_cl_error(sh, error, "");
 }
@@ -162,9 +171,11 @@ facts_print_work(struct shell *sh, char *const *words, unsigned n)
 	if (n == 1 && strcmp(words[0], "jobs") == 0)
 		return print_jobs(sh);
 	if (n == 1 && strcmp(words[0], "folders") == 0)
-		return print_folders(sh);
+		return print_mounts(sh, print_folder);
+	if (n == 1 && strcmp(words[0], "volumes") == 0)
+		return print_mounts(sh, print_volume);
 	if (n == 3 && strcmp(words[0], "users") == 0)
 		return print_users(sh, words[1], words[2]);
 	return shell_error(sh, EX_BAD_USAGE, "E_USAGE",
-	    "--work needs jobs, folders, or users NODE FILE");
+	    "--work needs jobs, folders, volumes, or users NODE FILE");
 }

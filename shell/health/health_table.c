@@ -309,7 +309,8 @@ static const struct condition table[] = {
 	    "A member has not examined the units of a service for a minute. The "
 	    "state of the service may be out of date, and a failure would move "
 	    "nothing. For a guest it also means that a node could boot a disk "
-	    "which the guest has left; see clusterd-guest(8).",
+	    "which the guest has left, or an old state of its TPM; see "
+	    "clusterd-guest(8).",
 	    { "The node's process \"services\" cannot start, or hangs.",
 		"systemd does not answer there.",
 		"The key-value store is full while a member runs 0.3.0." },

@@ -15,6 +15,8 @@
 #include "advice.h"
 #include "show_row.h"
 
+#define NO_TPM "its version cannot run a guest with a TPM: upgrade it"
+
 struct survey {
 	const struct conf_service *entry;
 	struct service_wish wish;
@@ -66,6 +68,9 @@ survey_next(struct show *s, struct survey *v)
 		service_decode_report(data, len, &m->report);
 		if (!service_has_report(m))
 			memset(&m->report, 0, sizeof(m->report));
+		/* Versions 0.5.0 and 0.6.0 advise removing the TPM. */
+		if (strstr(m->report.obstacle, "TPM would lose its") != NULL)
+			(void)strlcpy(m->report.obstacle, NO_TPM, SERVICE_TEXT);
 		if (m->node == s->nd->self)
 			v->self = m;
 	}
@@ -208,6 +213,12 @@ is_vacating(const struct service_member *m)
 	return m->report.reason == REASON_VACATES;
 }
 
+static bool
+refuses_tpm(const struct service_member *m)
+{
+	return strcmp(m->report.obstacle, NO_TPM) == 0;
+}
+
 /* service_keys.9; "" if the detail explains another finding. */
 static const char *
 get_doubt(const struct service_report *r)
@@ -225,6 +236,7 @@ find_unready(const struct show *s, const struct survey *v, char text[LONG])
 	const bool matters = v->place.holder != NULL ||
 	    (conf_service_is_guest(v->entry) && v->wish.verb == WISH_STOP);
 	struct maint_info info;
+	char old[SERVICE_TEXT];
 
 	text[0] = '\0';
 	for (const struct service_member *m = v->members;
@@ -238,9 +250,18 @@ find_unready(const struct show *s, const struct survey *v, char text[LONG])
 		else if (text[0] == '\0' && v->place.holder != NULL &&
 		    m->report.obstacle[0] == '\0' &&
 		    get_doubt(&m->report)[0] != '\0')
-			(void)snprintf(text, LONG, "%s ranks last: %s",
-			    show_name(s->nd, m->node), m->report.detail);
+			(void)snprintf(text, LONG, "%s%s: %s",
+			    show_name(s->nd, m->node),
+			    strstr(m->report.detail, "<transient/>") != NULL ?
+				" reports" :
+				" ranks last",
+			    m->report.detail);
 	}
+	list_members(s, v, refuses_tpm, old);
+	if (old[0] != '\0')
+		(void)snprintf(text, LONG,
+		    "a guest with a TPM cannot run on %s: upgrade clusterd there",
+		    old);
 }
 
 /* Sets the text if a node could boot a disk that the guest has left. */
@@ -249,13 +270,18 @@ find_old_disk(const struct show *s, const struct survey *v, char text[LONG])
 {
 	for (const struct service_member *m = v->members; m < v->members + v->n;
 	     m++)
-		if ((m->report.guest & GUEST_IS_UNRECORDED) != 0)
+		if ((m->report.guest & GUEST_IS_UNRECORDED) != 0 &&
+		    (m->report.guest & GUEST_IS_DOWN) != 0)
 			(void)snprintf(text, LONG,
-			    "it could boot from an old disk, because %s has not written the record of its disks: %s",
-			    show_name(s->nd, m->node),
-			    (m->report.guest & GUEST_IS_DOWN) != 0 ?
-				"the volume does not take it" :
-				m->report.detail);
+			    "it could boot from an old disk or TPM state, because the volume does not take the record of %s",
+			    show_name(s->nd, m->node));
+		else if ((m->report.guest & GUEST_IS_UNRECORDED) != 0)
+			(void)snprintf(text, LONG,
+			    strstr(m->report.detail, "the TPM") ==
+				    m->report.detail ?
+				"it could boot with an old TPM state, because on %s %s" :
+				"it could boot from an old disk, because %s has not written the record of its disks: %s",
+			    show_name(s->nd, m->node), m->report.detail);
 		else if ((m->report.guest & GUEST_IS_OUTDATED) != 0 &&
 		    v->place.unaware != NULL)
 			(void)snprintf(text, LONG,
@@ -458,9 +484,13 @@ find_holder_obstacle(const struct show *s, const struct survey *v,
 
 	if (get_resume(v) == RESUME_FAILED)
 		append_error(s, r, text);
-	else if (r->reason == REASON_ABORT_HANGS ||
-	    (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
-		r->reason == REASON_READY_FAILED))
+	else if (r->reason == REASON_ABORT_HANGS)
+		(void)snprintf(text, LONG,
+		    "on %s, %s; repair the first link, or end the guest with: service %s stop",
+		    show_name(s->nd, v->place.holder->node), r->obstacle,
+		    v->entry->name);
+	else if (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
+	    r->reason == REASON_READY_FAILED)
 		(void)snprintf(text, LONG, "on %s, %s",
 		    show_name(s->nd, v->place.holder->node), r->obstacle);
 	else if ((r->guest & GUEST_IS_DOWN) != 0 && v->wish.pause == PAUSE_NONE)

@@ -10,108 +10,10 @@ SRC=@SRC@ O=@O@
 . "$SRC/regress/rig/case.sh"
 # shellcheck source=regress/rig/net/old.sh
 . "$SRC/regress/rig/net/old.sh"
+# shellcheck source=regress/rig/net/guest_mocks.sh
+. "$SRC/regress/rig/net/guest_mocks.sh"
 require_host
 isolate_case "$@"
-
-GUEST=$O/sbin/clusterd-guest
-VOLUME='/run/a $(volume)'
-XML=$VOLUME/web.xml
-FILES=/run/clusterd/services/web-1 STATE=/run/clusterd/guests/web-1
-# No process has this number.
-export UUID=0a1b2c3d-0000-4000-8000-00000000000f MAINPID=99999999
-
-# The file on.COMMAND replaces that command of virsh.
-write_mocks() {
-	cat >bin/virsh <<-'EOF'
-	#!/bin/sh
-	uri=$3
-	shift 3
-	echo "$*" >>calls
-	[ ! -e "on.$1" ] || { . "./on.$1"; exit; }
-	case $1 in
-	capabilities) echo "  <baselabel type='kvm'>+77:+78</baselabel>" ;;
-	create)
-		cp "$3" booted
-		echo paused >state
-		echo $MAINPID >/run/libvirt/qemu/web-1.pid
-		printf '%s\0' qemu -name guest=web-1,x -uuid $UUID >/proc/$MAINPID/cmdline ;;
-	domstate) if [ "$2" = --reason ]; then cat state; else cut -d ' ' -f 1 state; fi ;;
-	domjobinfo) echo 'Job type:   None' ;;
-	dumpxml) cat booted ;;
-	nodememstats) printf '%s\n' 'total  : 999999 KiB' 'free   : 40960 KiB' ;;
-	resume) echo running >state ;;
-	destroy | shutdown | migrate) : >/proc/$MAINPID/cmdline ;;
-	esac
-	EOF
-	cat >bin/systemd-run <<-'EOF'
-	#!/bin/sh
-	while [ "$1" != -- ]; do shift; done
-	shift
-	"$@" >/dev/null 2>&1 &
-	EOF
-	printf '#!/bin/sh\necho loaded\n' >bin/systemctl
-	# libvirt's entries have no identifier, so -t finds none.
-	printf '#!/bin/sh\ncase $* in *_COMM=libvirtd*) cat %s/journal ;; esac\n' "$PWD" >bin/journalctl
-	chmod 755 bin/*
-	PATH=$PWD/bin:$O/bin:$PATH
-}
-
-# write_xml [DEVICES [ELEMENTS]]
-write_xml() {
-	cat >"$XML" <<-EOF
-	<?xml version='1.0'?>
-	<domain><name>web-1</name><uuid>$UUID</uuid>${2:-}
-	<currentMemory unit='KiB'>32768</currentMemory>
-	<devices><disk type='file'><source file='$VOLUME/a&amp;b'/></disk>${1:-}</devices>
-	</domain>
-	EOF
-}
-
-prepare() {
-	umask 022
-	atf_check mount -t tmpfs -o mode=755 run /run
-	mkdir -p bin "$VOLUME" /run/proc /run/libvirt/qemu "${FILES%/*}"
-	atf_check mount --rbind /proc /run/proc
-	for folder in "$VOLUME" /sys/fs/cgroup /sys/class/net /var/log /proc; do
-		atf_check mount -t tmpfs -o mode=755 mock "$folder"
-	done
-	ln -s /run/proc/self /proc
-	mkdir -p /proc/$MAINPID/fd /var/log/libvirt/qemu
-	ln -s "$VOLUME/a&b" /proc/$MAINPID/fd/3
-	echo 100.00 0 >/proc/uptime
-	printf '%s\n' '0::/clusterd.slice/clusterd-web\x2d1.slice/q.scope' >/proc/$MAINPID/cgroup
-	echo cpu >/sys/fs/cgroup/cgroup.controllers
-	touch "$VOLUME/a&b" "$VOLUME-2" $FILES.permit $FILES.held calls
-	printf '%s\n' "$XML" "$VOLUME" >$FILES.guest
-	write_mocks
-	write_xml
-}
-
-# set_phase PHASE SERIAL
-set_phase() {
-	echo "1 web-1 90 move=$1,2,$2,0" >$FILES.held
-	: >calls
-}
-
-is_refused() {
-	atf_check -s exit:1 -e match:"$1" "$GUEST" ready web-1 "$XML" "$VOLUME"
-}
-
-has_called() {
-	atf_check_equal "$1" "$(grep -c "^$2" calls)"
-}
-
-# sends SERIAL STATUS [PATTERN]: repeats the call as the runner does.
-sends() {
-	status=11
-	while [ $status = 11 ]; do
-		status=0
-		"$GUEST" send web-1 "$1" beta fd00::2 >said 2>&1 || status=$?
-	done
-	cat said
-	atf_check_equal "$2" $status
-	[ $# -eq 2 ] || atf_check -o match:"$3" cat said
-}
 
 atf_test_case bad_input
 bad_input_body() {
@@ -145,7 +47,10 @@ bad_input_body() {
 	No such file|<disk><source file='$VOLUME/none'/></disk>
 	UEFI||<os firmware='efi'/>
 	UEFI||<os><loader type='pflash'/><nvram template='/a'/></os>
-	TPM|<tpm><backend type='emulator'/></tpm>
+	needs version='2.0'|<tpm><backend type='emulator'/></tpm>
+	needs version='2.0'|<tpm><backend type='emulator' version='1.2'/></tpm>
+	persistent_state|<tpm><backend type='emulator' version='2.0' persistent_state='no'/></tpm>
+	remove the <source>|<tpm><backend type='emulator' version='2.0'><source path='/a'/></backend></tpm>
 	damaged in line 4|<disk>
 	too deeply|$(seq -f '<a%g>' 400 | xargs)
 	EOF
@@ -165,7 +70,7 @@ bad_input_body() {
 	write_xml
 	for defined in "$UUID old" "1 web-1  "; do
 		echo "echo '$defined'" >on.list
-		is_refused 'virsh undefine'
+		is_refused 'virsh undefine --keep-nvram --keep-tpm '
 	done
 	echo 'echo error: no socket; false' >on.list
 	is_refused 'does not answer.*no socket'
@@ -216,19 +121,16 @@ send_body() {
 	prepare
 	atf_check "$GUEST" start web-1
 	set_phase sending 1
-	echo 'echo error: Host key; false' >on.nodememstats
+	echo 'echo error: Host key; false' >on.hostname
 	sends 1 1 'beta by ssh.*Host key'
-	set_phase sending 2
-	echo 'echo free : 1024 KiB' >on.nodememstats
-	sends 2 1 '1 MiB of memory left, and the guest needs 32'
-	rm on.nodememstats
+	rm on.hostname
 	set_phase sending 3
 	echo 'sed "s|/a&amp;b|-2|" booted' >on.dumpxml
 	sends 3 1 'outside the service'
 	rm on.dumpxml
 	set_phase sending 8
 	echo 'rm on.domjobinfo; echo Job type: Unbounded' >on.domjobinfo
-	sends 8 1 'a backup'
+	sends 8 1 'a backup.*virsh domjobabort web-1'
 	atf_check -s exit:10 "$GUEST" abort web-1 8
 	has_called 0 domjobabort
 	set_phase sending 9
@@ -306,12 +208,6 @@ abort_body() {
 	atf_check "$GUEST" stop web-1
 	has_called 2 shutdown
 	sends 3 1 aborted
-}
-
-# tests ROLE STATUS PATTERN
-tests() {
-	atf_check -s exit:"$2" -o match:"$3" sh -c '"$@" 2>&1' sh \
-	    "$GUEST" test web-1 "$1" "$XML" "$VOLUME"
 }
 
 # point FILE IMAGE: replaces the first disk in that XML.
@@ -533,7 +429,7 @@ watch_body() {
 	atf_check "$GUEST" watch web-1 shared
 	atf_check -s exit:1 "$GUEST" resume web-1
 	echo 'paused (I/O error)' >state
-	atf_check -s exit:17 -e match:'I/O error' "$GUEST" watch web-1 free
+	atf_check -s exit:17 -e match:'I/O error.*scratch file.*domjobabort' "$GUEST" watch web-1 free
 
 	atf_check mount -o remount,size=1M "$VOLUME"
 	atf_check -s exit:1 "$GUEST" resume web-1
@@ -677,7 +573,153 @@ timeouts_body() {
 	is_refused 'start its daemon \(no socket\)'
 }
 
+# make_image NAME [BASE]: the start of a qcow2 header, with the base's name at byte 32.
+make_image() {
+	if [ $# = 1 ]; then
+		printf 'QFI\373\0\0\0\3' && head -c 24 /dev/zero
+	else
+		printf 'QFI\373\0\0\0\3\0\0\0\0\0\0\0\40\0\0\0%b%12s%s' "\\0$(printf %o ${#2})" '' "$2"
+	fi >"$VOLUME/$1"
+}
+
+# write_chain TOP BASE...: the XML of that disk; "end" is an empty <backingStore/>.
+write_chain() {
+	text="<driver type='qcow2'/><source file='$VOLUME/$1'/>" ends=''
+	shift
+	for layer; do
+		[ "$layer" = end ] && text="$text<backingStore/>" && break
+		text="$text<backingStore type='file'><format type='qcow2'/><source file='$VOLUME/$layer'/>"
+		ends="$ends</backingStore>"
+	done
+	write_xml "<disk type='file'>$text$ends</disk>"
+}
+
+atf_test_case chains
+chains_body() {
+	prepare
+	make_image base
+	make_image middle base
+	make_image top "$VOLUME/middle"
+	make_image committed base
+	make_image pulled
+	make_image moved /gone/base
+	while read -r status layers; do
+		# shellcheck disable=SC2086 # the layers
+		write_chain $layers
+		tests stopped "$status" "$([ "$status" = 0 ] && echo ^32 || echo '^remove each <backingStore>')"
+		tests spare 0 ^32 # guest_ready.1
+		[ "$status" = 0 ] || atf_check -s exit:1 -e match:backingStore "$GUEST" start web-1
+	done <<-EOF
+	0 top
+	0 top middle
+	0 top middle base end
+	0 base end
+	0 committed middle base end
+	0 pulled middle base end
+	0 moved base end
+	15 middle end
+	15 top base end
+	15 top middle end
+	15 moved end
+	15 base base end
+	EOF
+	has_called 0 create
+
+	# A raw disk has the guest's data at that place.
+	write_chain middle end
+	sed -i s/qcow2/raw/ "$XML"
+	tests stopped 0 ^32
+
+	# After a copy and its pivot, the old chain would show old data in the copy's holes.
+	write_chain middle base end
+	atf_check "$GUEST" start web-1
+	sed -i "s|/middle'|/pulled'|; s|<backingStore type.*</backingStore>||" booted
+	write_chain pulled end
+	atf_check "$GUEST" watch web-1 free
+	tests holder 0 ^32
+	write_chain pulled base end
+	tests holder 15 'base of .*/pulled'
+	rm "$XML.disks"
+	tests stopped 0 ^32
+}
+
+# The user daemon has the group 1, and qemu gets the group 78 from its label.
+atf_test_case readers
+readers_body() {
+	prepare
+	for owner in +1:+78 daemon:78 +77:+78; do
+		[ $owner = +77:+78 ] && status=1 || status=0
+		install -m 640 -g 1 /dev/null /run/iso
+		write_xml "<disk device='cdrom'><source file='/run/iso'/></disk>" \
+		    "<seclabel type='static' model='dac'><label>$owner</label></seclabel>"
+		tests spare $status .
+		chgrp 78 /run/iso
+		tests spare 0 ^32
+		chmod 600 /run/iso
+		tests spare 1 'cannot read'
+	done
+}
+
+# The mock of timeout records its seconds, and the command of virsh.
+atf_test_case patience
+patience_body() {
+	prepare
+	cat >bin/timeout <<-EOF
+	#!/bin/sh
+	[ "\$5" != virsh ] || [ "\$4" = 0 ] || echo "\$9" >>$PWD/limited
+	exec $(command -v timeout) "\$@"
+	EOF
+	chmod 755 bin/timeout
+	touch limited
+	atf_check "$GUEST" start web-1
+	atf_check cat limited
+	echo paused >state
+	set_phase arrived 1
+	atf_check "$GUEST" start web-1
+	atf_check -o inline:'qemu-monitor-command\n' cat limited
+}
+
+atf_test_case transient
+transient_body() {
+	prepare
+	write_xml "<disk><source file='$VOLUME/a&amp;b'/><transient/></disk>"
+	tests spare 0 '^32 the guest can neither fail over nor migrate'
+	atf_check "$GUEST" start web-1
+}
+
+# libvirt's job ends only when qemu's connection is closed.
+atf_test_case dead_stream
+dead_stream_body() {
+	prepare
+	cat >bin/ss <<-EOF
+	#!/bin/sh
+	echo "ss \$*" >>calls
+	[ "\$1" != -K ] || { [ -e unsupported ] || : >closed; exit; }
+	echo 'ESTAB 0 9 [fd00::1]:4000 [fd00::2]:49152 users:(("qemu",pid=${MAINPID}0,fd=7))'
+	[ -e closed ] ||
+	    echo 'ESTAB 0 9 [fd00::1]:4001 [fd00::2]:49153 users:(("qemu",pid=$MAINPID,fd=7))'
+	EOF
+	chmod 755 bin/ss
+	touch unsupported
+	atf_check "$GUEST" start web-1
+	set_phase sending 1
+	echo 'until [ -e closed ]; do sleep 0.1; done; false' >on.migrate
+	atf_check -s exit:11 -o ignore "$GUEST" send web-1 1 beta fd00::2
+	atf_check timeout 60 sh -c 'until grep -q ^migrate calls; do sleep 0.1; done'
+	atf_check -s exit:1 -e match:'cannot close.*repair the first link' "$GUEST" abort web-1 1
+	rm unsupported
+	"$GUEST" abort web-1 1 || :
+	atf_check -s exit:10 "$GUEST" abort web-1 1
+	atf_check -o inline:'ss -K src [fd00::1]:4001 and dst [fd00::2]:49153\n' sh -c 'grep -e -K calls | uniq'
+	atf_check -o match:'dst \[fd00::2\] and dport >= :49152' cat calls
+}
+
 atf_init_test_cases() {
+	atf_add_test_case chains
+	atf_add_test_case readers
+	atf_add_test_case patience
+	atf_add_test_case transient
+	atf_add_test_case dead_stream
 	atf_add_test_case record_calls
 	atf_add_test_case timeouts
 	atf_add_test_case failover

@@ -394,12 +394,15 @@ CASE(doubts)
 {
 	begin(WEB_ENTRY);
 	files_write(beta, "/proc/meminfo",
-	    "MemTotal: 9999999 kB\nMemFree: 900000 kB\n");
+	    "MemTotal: 9999999 kB\nMemFree: 900000 kB\n"
+	    "MemAvailable: 900000 kB\nCached: 8000000 kB\n");
 	farm.machines[GAMMA].lacks_medium = true;
 	AWAIT(2 * SECOND, has_finding(BETA, GUEST_LACKS_MEMORY));
 	AWAIT(MINUTE, has_finding(GAMMA, GUEST_LACKS_MEDIUM));
 	migrate(WEB, GAMMA);
 	expect_failure("no medium");
+	migrate(WEB, BETA);
+	expect_failure("too little memory");
 	farm_power_off(alpha);
 	SOON(rests_on(WEB, GAMMA));
 	command(WEB,

@@ -575,6 +575,8 @@ ATF_TC_BODY(guest_findings, tc)
 	expect("why service db", EX_DONE, "it is down: on m0, a cause");
 	holder->guest = GUEST_KEEPS_RECORD | GUEST_IS_UNRECORDED;
 	expect_health("SERVICE_UNPROVEN", "record of its disks: a cause");
+	(void)strlcpy(holder->detail, "the TPM is late", SERVICE_TEXT);
+	expect_health("SERVICE_UNPROVEN", "old TPM state, because on m0 the");
 	holder->detail[0] = '\0';
 	holder->guest = GUEST_KEEPS_RECORD | GUEST_IS_OUTDATED;
 	expect_health("SERVICE_UNPROVEN", "m2 runs 0.5.0");
@@ -585,6 +587,22 @@ ATF_TC_BODY(guest_findings, tc)
 	expect_health("SERVICE_UNREADY", "m1 ranks last: no memory");
 	expect("why service db", EX_DONE, "it ranks last: no memory");
 	expect("node m0 standby", EX_DONE, "running on m2");
+}
+
+ATF_TC_WITHOUT_HEAD(guest_limits);
+ATF_TC_BODY(guest_limits, tc)
+{
+	has_guest = true;
+	begin();
+	models[1].report.guest = GUEST_KEEPS_RECORD | GUEST_HAS_DOUBT;
+	(void)strlcpy(models[1].report.detail, "a <transient/>", SERVICE_TEXT);
+	expect_health("SERVICE_UNREADY", "m1 reports: a <transient/>");
+	for (unsigned i = 1; i <= 2; i++)
+		(void)strlcpy(models[i].report.obstacle,
+		    "the guest's emulated TPM would lose its keys at each boot",
+		    SERVICE_TEXT);
+	expect_health("SERVICE_UNREADY", "a TPM cannot run on m1, m2");
+	expect_health("SERVICE_NO_FAILOVER", "with a TPM: upgrade it");
 }
 
 ATF_TC_WITHOUT_HEAD(guest_beside_old);
@@ -649,6 +667,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, guest_beside_old);
 	ATF_TP_ADD_TC(tp, failover_beside_old);
 	ATF_TP_ADD_TC(tp, guest_findings);
+	ATF_TP_ADD_TC(tp, guest_limits);
 	ATF_TP_ADD_TC(tp, guest_moves);
 	ATF_TP_ADD_TC(tp, guest_in_flight);
 	ATF_TP_ADD_TC(tp, full_store);

@@ -1,0 +1,155 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: ISC
+# Copyright (c) 2026 The clusterd authors
+#
+# "adopt" moves libvirt's definition of a guest to a volume, with its UEFI variables and
+# its TPM's state.  The mark XML.adopt.HOST has libvirt's definition meanwhile.
+#
+# guest_adopt.1  The mark is durable before the other files exist, and they are durable
+#     and checked before libvirt loses its definition.
+# guest_adopt.2  Files are replaced only under this host's mark for that UUID, and only
+#     if no service has used them.
+# guest_adopt.3  If the guest has run since the copy, libvirt gets its definition back.
+
+NVRAMS=/var/lib/libvirt/qemu/nvram
+
+# read_definition FILE: sets uuid, and nvram to a file that is on no volume.
+read_definition() {
+	read_facts guest-live "$1"
+	uuid=$(print_fact uuid) nvram=$(print_fact nvram)
+	[ "$nvram" != default ] || nvram=$NVRAMS/${name}_VARS.fd
+	[ -z "$(name_volumes "$nvram")" ] || nvram=''
+}
+
+# name_volumes PATHS: prints the volumes that have these files, a line each.
+name_volumes() {
+	printf '%s\n' "$volumes" | while IFS= read -r _volume; do
+		case $NEWLINE$1 in
+		*"$NEWLINE$(realpath -m -- "${_volume#*=}")"/*) echo "${_volume%%=*}" ;;
+		esac
+	done
+}
+
+has_entry() {
+	grep -qsF "unit=clusterd-guest@$name.service" /etc/cluster/.services
+}
+
+# guest_adopt.2.  A service's first look writes the record of disks.
+is_unfinished() {
+	[ -e "$mark" ] && [ ! -e "$xml.disks" ] && ! has_entry
+}
+
+remove_files() {
+	rm -f "$xml" "$xml.nvram" "$xml.tpm" "$xml.tpm.new" && sync -d "${xml%/*}/"
+}
+
+# libvirt writes <nvram> on one line, or omits it.
+print_adopted_xml() {
+	NVRAM=$(printf '%s.nvram' "$xml" | sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g') awk '
+	/^    <nvram[ >\/].*(<\/nvram>|\/>)$/ {
+		sub(/\/?>.*/, "")
+		$0 = $0 ">" ENVIRON["NVRAM"] "</nvram>"
+	}
+	/^    <nvram/ { found = 1 }
+	/^  <\/os>/ && !found { print "    <nvram>" ENVIRON["NVRAM"] "</nvram>" }
+	{ print }' "$mark"
+}
+
+# guest_adopt.1
+write_files() {
+	rm -f "$mark.new" && cp "$state.definition" "$mark.new" && sync -d "$mark.new" &&
+	    mv -T "$mark.new" "$mark" && remove_files || return
+	if [ -n "$nvram" ]; then
+		cat "$nvram" >"$xml.nvram" && sync -d "$xml.nvram" && print_adopted_xml
+	else
+		cat "$mark"
+	fi >"$xml" || return
+	[ -z "$tpm" ] || create_copy "$xml.tpm" || return
+	(verb=check && check_file "$xml" && print_fact file | xargs -r -d '\n' sync -d --) &&
+	    sync -d "$xml" "${xml%/*}/"
+}
+
+# Reads the definition and the TPM's state, and changes nothing on the volume.
+examine_guest() {
+	ask dumpxml --inactive --security-info "$uuid" || fail_libvirt
+	printf '%s\n' "$answer" >"$state.definition" || exit 1
+	read_definition "$state.definition"
+	ask domstate --reason "$uuid" || fail_libvirt
+	case $answer in
+	"shut off (saved)") fail "$name has a saved memory: start it with virsh, and shut it down" ;;
+	"shut off"*) ;;
+	*) fail "$name is $answer: shut it down first" ;;
+	esac
+	_remedy="adopt the guest on the node where it last ran; if it has never run, start it once with virsh"
+	[ -z "$nvram" ] || [ -s "$nvram" ] || fail "the guest's UEFI variables $nvram are missing: $_remedy"
+	tpm=''
+	[ "$(print_fact tpm)" != 2.0 ] || read_local_tpm ||
+	    fail "the TPM's state $TPMS/$uuid/$TPM_FILE is missing: $_remedy"
+	! { is_unfinished && grep -q "<uuid>$uuid<" "$mark"; } || return 0
+	for _file in "$xml" "$xml.nvram" "$xml.tpm" "$xml.disks"; do
+		[ ! -e "$_file" ] && [ ! -L "$_file" ] ||
+		    fail "$_file exists, and a service may use it: choose another folder, or move it away"
+	done
+	! has_entry || fail "the cluster already has a guest $name: give this one another name with virsh domrename"
+}
+
+undefine_guest() {
+	lock_uuid -n || fail "another command or guest uses the UUID of $name: wait for its end"
+	examine_guest
+	if ! (write_files); then
+		remove_files && rm -f "$mark" "$mark.new"
+		fail "$name is not adopted, and stays defined in libvirt"
+	fi
+	ask undefine --keep-nvram ${tpm:+--keep-tpm} "$uuid" ||
+	    fail "libvirt keeps its definition: $(quote_error); remove that cause, and repeat the command"
+}
+
+# guest_adopt.3.  libvirt deletes the TPM when a guest without a definition ends, and then
+# only our copy has its keys.
+has_run() {
+	_domains=$(list_domains) || exit
+	! printf '%s\n' "$_domains" | grep -q "^$uuid " || return 0
+	if [ "$(print_fact tpm)" = 2.0 ]; then
+		read_local_tpm || return
+		has_copy "$xml.tpm" || return 0
+	fi
+	[ -n "$nvram" ] && ! cmp -s "$nvram" "$xml.nvram"
+}
+
+print_entry() {
+	read_facts guest-live "$xml"
+	_paths=$({ printf '%s\n' "$xml" && print_fact storage && print_fact base; } |
+	    xargs -d '\n' realpath -m --)
+	case $xml in
+	*[!A-Za-z0-9_./-]*) _xml="'$(printf %s "$xml" | sed "s/'/''/g")'" ;;
+	*) _xml=$xml ;;
+	esac
+	echo "$name is adopted.  Add this under \"services:\" in cluster.yaml, and type: clustershell reload" >&2
+	printf '  %s\n' "$name:" "  guest: $_xml" \
+	    "  volumes: [$(name_volumes "$_paths" | paste -s -d , - | sed 's/,/, /g')]" \
+	    "  # failover: reservation  # unless the guest has storage or a device of its own"
+}
+
+# adopt_guest FOLDER
+adopt_guest() {
+	patience=0
+	xml=$(realpath -e -- "$1") && [ -d "$xml" ] || fail "$1 is no folder: create it on a volume"
+	case $xml in *"$NEWLINE"*) fail "the folder's name has a line break: rename it" ;; esac
+	xml=$xml/$name.xml
+	mark=$xml.adopt.$(uname -n)
+	volumes=$(clustershell cluster facts --work volumes) || exit 1
+	[ -n "$(name_volumes "$xml")" ] || fail "$1 is not on a mounted volume: choose a folder there"
+	trap 'rm -f "$state.definition"' EXIT
+	_domains=$(list_domains --all --persistent) || exit
+	uuid=$(printf '%s\n' "$_domains" | sed -n "s/^\([^ ]*\) $name *\$/\1/p")
+	[ -z "$uuid" ] || undefine_guest
+	if is_unfinished && [ -e "$xml" ]; then
+		read_definition "$mark"
+		if has_run; then
+			ask define "$mark" || fail "libvirt has lost its definition: $(quote_error); repeat the command"
+			fail "$name has run meanwhile, and stays defined in libvirt: shut it down, and repeat the command"
+		fi
+	fi
+	[ -e "$xml" ] || fail "libvirt has no guest $name on this node; see: virsh list --all"
+	rm -f "$mark" && print_entry
+}

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: ISC */
+/* Copyright (c) 2026 The clusterd authors */
+
+/*
+ * Compares the <backingStore> elements of a disk with the headers of its qcow2
+ * images; see guest_disks.5.  libvirt trusts such an element, and reads an
+ * image's header only below the last one.  The results are these facts:
+ *
+ *   skipping   The XML ends the chain at an image that has a base, or omits a
+ *              base that exists, or names an image as its own base.
+ *   extended   The XML gives a base to an image that has none.  That is
+ *              harmless after a pull, but not after a copy.
+ *
+ * The XML may name another file for a base that has been moved.
+ */
+
+#include <sys/stat.h>
+
+#include <endian.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "facts.h"
+
+enum {
+	HEADER_LEN = 20,
+	BASE_MAX = 1024 /* by qcow2's specification */
+};
+
+/* Sets the path of the image's base, or "".  Returns false if it is unknown. */
+static bool
+read_base(const char *image, char base[PATH_MAX + BASE_MAX])
+{
+	const int fd = open(image, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	struct {
+		char magic[8];
+		uint64_t offset;
+		uint32_t len;
+	} header;
+	char name[BASE_MAX] = "";
+	bool known;
+
+	if (fd == -1)
+		return false;
+	known = pread(fd, &header, HEADER_LEN, 0) == HEADER_LEN &&
+	    memcmp(header.magic, "QFI\xfb", 4) == 0 &&
+	    (header.offset == 0 ||
+		(be32toh(header.len) < BASE_MAX &&
+		    pread(fd, name, be32toh(header.len),
+			(off_t)be64toh(header.offset)) != -1));
+	close(fd);
+	/* A relative name begins at the image's folder. */
+	(void)snprintf(base, PATH_MAX + BASE_MAX, "%.*s%s",
+	    name[0] == '\0' || name[0] == '/' ?
+		0 :
+		(int)(strrchr(image, '/') + 1 - image),
+	    image, name);
+	return known;
+}
+
+/* Does the file exist, although no layer below this one names it? */
+static bool
+is_omitted(const struct facts_chain *c, unsigned layer, const char *path)
+{
+	struct stat file, lower;
+
+	if (stat(path, &file) == -1)
+		return false;
+	while (++layer < c->n)
+		if (stat(c->layers[layer].path, &lower) == 0 &&
+		    lower.st_dev == file.st_dev && lower.st_ino == file.st_ino)
+			return false;
+	return true;
+}
+
+const char *
+facts_judge_chain(const struct facts_chain *c)
+{
+	char base[PATH_MAX + BASE_MAX];
+	const char *flaw = NULL;
+
+	for (unsigned i = 0; i + 1 < c->n; i++) {
+		const struct facts_layer *image = &c->layers[i];
+		const bool is_last = c->layers[i + 1].is_end;
+
+		if (image->path[0] != '/')
+			continue;
+		if (strcmp(image->path, c->layers[i + 1].path) == 0)
+			return "skipping";
+		if (!image->is_qcow2 || !read_base(image->path, base))
+			continue;
+		if (base[0] != '\0' && (is_last || is_omitted(c, i, base)))
+			return "skipping";
+		if (base[0] == '\0' && !is_last)
+			flaw = "extended";
+	}
+	return flaw;
+}
