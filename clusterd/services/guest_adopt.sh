@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # "adopt" moves libvirt's definition of a guest to a volume, with its UEFI variables and
-# its TPM's state.  The mark XML.adopt.HOST has libvirt's definition meanwhile.
+# its TPM's state.  The mark XML.adopt has the host's name and libvirt's definition meanwhile.
 #
 # guest_adopt.1  The mark is durable before the other files exist, and they are durable
 #     and checked before libvirt loses its definition.
@@ -46,6 +46,7 @@ remove_files() {
 # libvirt writes <nvram> on one line, or omits it.
 print_adopted_xml() {
 	NVRAM=$(printf '%s.nvram' "$xml" | sed 's/&/\&amp;/g; s/</\&lt;/g; s/>/\&gt;/g') awk '
+	NR == 1 { next }
 	/^    <nvram[ >\/].*(<\/nvram>|\/>)$/ {
 		sub(/\/?>.*/, "")
 		$0 = $0 ">" ENVIRON["NVRAM"] "</nvram>"
@@ -55,14 +56,20 @@ print_adopted_xml() {
 	{ print }' "$mark"
 }
 
+# write_mark: only one host's link succeeds.
+write_mark() {
+	create_private "$mark.$host" && cat "$state.definition" >"$mark.$host" && sync -d "$mark.$host" &&
+	    if is_unfinished; then mv -T "$mark.$host" "$mark"; else ln -T "$mark.$host" "$mark"; fi
+}
+
 # guest_adopt.1
 write_files() {
-	rm -f "$mark.new" && cp "$state.definition" "$mark.new" && sync -d "$mark.new" &&
-	    mv -T "$mark.new" "$mark" && remove_files || return
+	remove_files && create_private "$xml" || return
 	if [ -n "$nvram" ]; then
-		cat "$nvram" >"$xml.nvram" && sync -d "$xml.nvram" && print_adopted_xml
+		create_private "$xml.nvram" && cat "$nvram" >"$xml.nvram" && sync -d "$xml.nvram" &&
+		    print_adopted_xml
 	else
-		cat "$mark"
+		sed 1d "$mark"
 	fi >"$xml" || return
 	[ -z "$tpm" ] || create_copy "$xml.tpm" || return
 	(verb=check && check_file "$xml" && print_fact file | xargs -r -d '\n' sync -d --) &&
@@ -72,7 +79,7 @@ write_files() {
 # Reads the definition and the TPM's state, and changes nothing on the volume.
 examine_guest() {
 	ask dumpxml --inactive --security-info "$uuid" || fail_libvirt
-	printf '%s\n' "$answer" >"$state.definition" || exit 1
+	printf '<!-- %s -->\n%s\n' "$host" "$answer" >"$state.definition" || exit 1
 	read_definition "$state.definition"
 	ask domstate --reason "$uuid" || fail_libvirt
 	case $answer in
@@ -93,15 +100,23 @@ examine_guest() {
 	! has_entry || fail "the cluster already has a guest $name: give this one another name with virsh domrename"
 }
 
+# Prints the UUID of libvirt's definition, if it has one.
+find_defined() {
+	_domains=$(list_domains --all --persistent) || return
+	printf '%s\n' "$_domains" | sed -n "s/^\([^ ]*\) $name *\$/\1/p"
+}
+
 undefine_guest() {
 	lock_uuid -n || fail "another command or guest uses the UUID of $name: wait for its end"
 	examine_guest
-	if ! (write_files); then
-		remove_files && rm -f "$mark" "$mark.new"
-		fail "$name is not adopted, and stays defined in libvirt"
+	write_mark || fail "$mark cannot be written, so $name stays defined in libvirt"
+	if (write_files); then
+		! ask undefine --keep-nvram ${tpm:+--keep-tpm} "$uuid" || return 0
+		echo "libvirt: $(quote_error)" >&2
+		_uuid=$(find_defined) && [ -n "$_uuid" ] || fail "repeat the command"
 	fi
-	ask undefine --keep-nvram ${tpm:+--keep-tpm} "$uuid" ||
-	    fail "libvirt keeps its definition: $(quote_error); remove that cause, and repeat the command"
+	remove_files && rm "$mark"
+	fail "$name is not adopted, and stays defined in libvirt"
 }
 
 # guest_adopt.3.  libvirt deletes the TPM when a guest without a definition ends, and then
@@ -136,12 +151,13 @@ adopt_guest() {
 	xml=$(realpath -e -- "$1") && [ -d "$xml" ] || fail "$1 is no folder: create it on a volume"
 	case $xml in *"$NEWLINE"*) fail "the folder's name has a line break: rename it" ;; esac
 	xml=$xml/$name.xml
-	mark=$xml.adopt.$(uname -n)
+	mark=$xml.adopt host=$(uname -n | tr -cs 'A-Za-z0-9.\n' -)
 	volumes=$(clustershell cluster facts --work volumes) || exit 1
 	[ -n "$(name_volumes "$xml")" ] || fail "$1 is not on a mounted volume: choose a folder there"
-	trap 'rm -f "$state.definition"' EXIT
-	_domains=$(list_domains --all --persistent) || exit
-	uuid=$(printf '%s\n' "$_domains" | sed -n "s/^\([^ ]*\) $name *\$/\1/p")
+	trap 'rm -f "$state.definition" "$mark.$host"' EXIT
+	! is_unfinished || [ "$(head -n 1 "$mark")" = "<!-- $host -->" ] ||
+	    fail "another node has begun to adopt $name: repeat the command there; the first line of $mark names it"
+	uuid=$(find_defined) || exit
 	[ -z "$uuid" ] || undefine_guest
 	if is_unfinished && [ -e "$xml" ]; then
 		read_definition "$mark"

@@ -47,14 +47,14 @@ read_record() {
 }
 
 refuse_chain() {
-	refuse $OUTDATED "remove each <backingStore> from the guest's XML, because it differs from the base of $_disk; the XML is $1"
+	refuse $OUTDATED "remove each <backingStore> from the guest's XML, because it differs from the base of $_disk; see clusterd-guest(8)"
 }
 
 # check_record XML: guest_disks.1, against the facts of that file.  A report cuts long
 # texts, so no path follows "remove".
 check_record() {
 	_disk=$(print_fact skipping | head -n 1) # guest_disks.5
-	[ -z "$_disk" ] || refuse_chain "$1"
+	[ -z "$_disk" ] || refuse_chain
 	{ [ "$role" = holder ] && record=$(cat "$state/disks" 2>/dev/null); } ||
 	    read_record "$1" 0 || fail "$1.disks cannot be read: $why; if the XML names the guest's current disks, remove that file"
 	[ -n "$record" ] || return 0
@@ -63,7 +63,7 @@ check_record() {
 	    refuse $OUTDATED "the guest has written to $_disk: name that and its format, without <backingStore>, in $1; to give it up, stop the service and remove the .disks file beside the XML"
 	_disk=$(print_recorded live | grep -vxF -e "$(print_recorded boot)" |
 	    grep -m 1 -xF -e "$(print_fact extended)")
-	[ -z "$_disk" ] || refuse_chain "$1"
+	[ -z "$_disk" ] || refuse_chain
 	_disk=$(print_recorded left | grep -m 1 -xF -e "$(print_fact disk)")
 	[ -z "$_disk" ] ||
 	    refuse $OUTDATED "the guest has left $_disk: correct $1; to return to that disk, stop the service and remove the .disks file beside the XML"
@@ -141,6 +141,8 @@ record_change() {
 # await_record XML MOUNT...: after the end of qemu, until systemd's timeout.  The target
 # of a migration finds the change itself.
 await_record() {
+	[ ! -e "$state/uncopied" ] || has_move copied, ||
+	    echo "$1.tpm lacks the TPM's last changes, which are in $TPMS on this node; see clusterd-guest(8)"
 	[ ! -e "$state/changed" ] ||
 	    printf 'the record lacks these disks of the guest:\n%s\n' "$(grep ^live= "$state/disks")"
 	while [ -e "$state/changed" ] && ! has_move copied, && has_volumes "$@"; do

@@ -18,6 +18,9 @@
 #     the last copy.  A boot deletes only a local state that equals the volume's.
 # guest_tpm.5  swtpm's user owns the last folder of the local path, so root follows
 #     no link there.  The state is in no argument of a program.
+# guest_tpm.6  swtpm ignores a failure to store a state that has arrived.  So the target
+#     copies no file that is older than its qemu.  Nor does a node copy a file while
+#     another guest has that UUID there.
 
 TPMS=/var/lib/libvirt/swtpm TPM_FILE=tpm2/tpm2-00.permall
 SLOT_BYTES=524288 # swtpm's largest state has about 180 KB
@@ -50,9 +53,14 @@ has_copy() {
 	read_slot "$1" 0 && [ "$slot" = "$tpm" ] && read_slot "$1" 1 && [ "$slot" = "$tpm" ]
 }
 
+# create_private FILE: a default ACL would override the umask.
+create_private() {
+	rm -f "$1" && install -m 600 /dev/null "$1"
+}
+
 # create_copy FILE: the slots are filled with line breaks, so no backup makes holes in them.
 create_copy() {
-	_sealed=$(print_sealed "$tpm") && rm -f "$1.new" || return
+	_sealed=$(print_sealed "$tpm") && create_private "$1.new" || return
 	for _number in 0 1; do
 		{ printf %s "$_sealed" && yes ''; } 2>/dev/null | head -c $SLOT_BYTES || return
 	done >"$1.new" && has_copy "$1.new" && sync -d "$1.new" && mv -T "$1.new" "$1" &&
@@ -81,7 +89,12 @@ check_tpm() {
 	[ -n "$(print_fact tpm)" ] || return 0
 	command -v swtpm_setup >/dev/null ||
 	    fail "the guest's TPM needs swtpm and swtpm_setup: install them, on Debian with swtpm-tools"
-	case $role in spare | holder) return 0 ;; esac # guest_ready.1
+	case $(print_fact uuid) in
+	????????-????-????-????-????????????) ;;
+	*) refuse $FLAWED "a guest with a TPM needs the usual form of a <uuid>: write it as virsh domuuid does" ;;
+	esac
+	[ "$role" != spare ] || return 0 # guest_ready.1
+	[ "$role" != holder ] || [ ! -e "$state/tpm" ] || return 0
 	if ! _why=$(stat -L -c '' "$1.tpm" 2>&1) && [ "${_why%No such file*}" != "$_why" ]; then
 		[ -e "$1.new-tpm" ] ||
 		    refuse $FLAWED "the TPM's state $1.tpm is missing: restore it; for a TPM with new keys, see clusterd-guest(8)"
@@ -108,6 +121,7 @@ load_tpm() {
 		rm -r "$_folder" || return
 	elif [ -e "$_folder" ]; then
 		_kept=$(mktemp -d "$_folder.$(date -u +%Y%m%dT%H%M%SZ).XXX") && mv -T "$_folder" "$_kept" || return
+		echo "this node's state of the TPM differs from $1.tpm, and is now in $_kept"
 	fi
 	[ -n "$stored" ] || return 0
 	chown 0 "$1.tpm" && chmod 600 "$1.tpm" && install -d -m 711 $TPMS "$_folder" &&
@@ -136,38 +150,56 @@ save_tpm() {
 	fi
 }
 
-# copy_tpm XML: guest_tpm.2; runs in the background until qemu has ended.  A folder of a
-# mount that has ended fails each request.  systemd's SIGTERM ends only the pause.
+# has_changed: sets stamp.  A look asks for a copy by its report.
+has_changed() {
+	stamp=$(stat -c '%i %s %z' "$TPMS/$uuid/$TPM_FILE")
+	[ "$stamp" != "$seen" ] || [ -e "$state/uncopied" ]
+}
+
+# read_own_tpm: guest_tpm.6
+read_own_tpm() {
+	[ ! -e "$state/launched" ] ||
+	    { find "$TPMS/$uuid/$TPM_FILE" -newer "$state/launched" | grep -q . && rm "$state/launched"; } &&
+	    read_local_tpm &&
+	    ! grep -lis "<uuid>$uuid<" /run/libvirt/qemu/*.xml | grep -qv "/$name\.xml\$"
+}
+
+# After a start that has failed, systemd awaits our end before it can end qemu.
+is_unit_running() {
+	grep -qs . "/proc/$pid/cmdline" && { kill -0 $$ || [ -e "$state/pid" ]; }
+}
+
+# copy_tpm XML: runs in the background, in the folder of the XML.  A folder of a mount that
+# has ended fails each request.  systemd's SIGTERM ends only the pause.
 copy_tpm() {
-	trap '' TERM
-	cd "${1%/*}" || return
-	_seen=''
-	while grep -qs . "/proc/$pid/cmdline"; do
-		_stamp=$(stat -c '%i %s %z' "$TPMS/$uuid/$TPM_FILE")
-		if [ "$_stamp" != "$_seen" ] || [ -e "$state/uncopied" ]; then
-			_seen=$_stamp
-			if read_local_tpm; then
+	seen=''
+	while trap '' TERM && is_unit_running; do
+		if has_changed; then
+			seen=$stamp
+			if read_own_tpm; then
 				save_tpm "$1"
 			else
-				report_late_copy "$1" "swtpm's file cannot be read"
+				report_late_copy "$1" "swtpm has not written its file; check the node's disk"
 			fi
 		fi
 		trap : TERM
-		! grep -qs . "/proc/$pid/cmdline" || sleep 1
-		trap '' TERM
+		! is_unit_running || sleep 1
 	done
 	# The target of a migration has the state, and its guest waits for our end.
-	! has_move copied, && read_local_tpm || return 0
-	until save_tpm "$1" || ! stat -f . >/dev/null; do
+	has_changed && read_own_tpm || return 0
+	until has_move copied, || save_tpm "$1" || ! stat -f .; do
 		sleep 1
 	done
 }
 
-# follow_tpm XML: a boot has the lock already.  An arrival must not fail here.
-follow_tpm() {
+# follow_tpm XML: guest_tpm.2.  A boot has the lock already.  An arrival must not fail here,
+# so a look reports a missing process.
+follow_tpm() (
 	true >"$state/tpm"
+	[ -z "$arrived" ] || touch -r "/run/libvirt/qemu/$name.pid" "$state/launched" || exit 0
+	cd "${1%/*}" || exit 0
 	{ { [ -z "$arrived" ] || lock_uuid; } && copy_tpm "$1"; } >/dev/null 2>&1 &
-}
+)
 
 # compare_tpm XML: for a look, which must not write.  Its report asks copy_tpm for a copy.
 compare_tpm() {

@@ -11,6 +11,7 @@
  *     while a member is unguarded, so no failover, boot or upgrade waits.
  * runner_guard.3  A new service also waits until no member reports that wait.
  *     Otherwise the last node to load its guard would be the only spare.
+ *     The last report of a runner that hangs counts for a minute.
  */
 
 #include "runner_internal.h"
@@ -53,11 +54,14 @@ guard_advance(struct service *s, const struct service_member *members)
 	s->guard.awaited = s->guard.lags = false;
 	for (unsigned i = 0; s->guard.is_new && i < runner.view.nmembers; i++) {
 		const struct service_report *r = &members[i].report;
+		const int at =
+		    conf_node_index(runner.args.conf, members[i].node);
 
 		if (!service_has_report(&members[i]))
 			continue;
 		s->guard.awaited |= r->unguarded;
 		s->guard.lags |= members[i].node != runner.args.self &&
-		    strcmp(r->obstacle, GUARD_AWAITED) == 0;
+		    strcmp(r->obstacle, GUARD_AWAITED) == 0 && at != -1 &&
+		    runner.now - s->heard_at[at] < SERVICE_PROOF_US;
 	}
 }

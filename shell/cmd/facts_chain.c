@@ -11,7 +11,7 @@
  *   extended   The XML gives a base to an image that has none.  That is
  *              harmless after a pull, but not after a copy.
  *
- * The XML may name another file for a base that has been moved.
+ * The XML may name another file for a base that has been moved or copied.
  */
 
 #include <sys/stat.h>
@@ -58,7 +58,14 @@ read_base(const char *image, char base[PATH_MAX + BASE_MAX])
 	return known;
 }
 
-/* Does the file exist, although no layer below this one names it? */
+static bool
+has_same_name(const char *path, const char *other)
+{
+	return other[0] == '/' &&
+	    strcmp(strrchr(path, '/'), strrchr(other, '/')) == 0;
+}
+
+/* Does the file exist, although no lower layer names it, or a copy of it? */
 static bool
 is_omitted(const struct facts_chain *c, unsigned layer, const char *path)
 {
@@ -68,7 +75,10 @@ is_omitted(const struct facts_chain *c, unsigned layer, const char *path)
 		return false;
 	while (++layer < c->n)
 		if (stat(c->layers[layer].path, &lower) == 0 &&
-		    lower.st_dev == file.st_dev && lower.st_ino == file.st_ino)
+		    lower.st_size == file.st_size &&
+		    ((lower.st_dev == file.st_dev &&
+			 lower.st_ino == file.st_ino) ||
+			has_same_name(path, c->layers[layer].path)))
 			return false;
 	return true;
 }

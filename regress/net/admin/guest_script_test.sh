@@ -603,6 +603,8 @@ chains_body() {
 	make_image committed base
 	make_image pulled
 	make_image moved /gone/base
+	cp "$VOLUME/base" /run/base
+	make_image copied /run/base
 	while read -r status layers; do
 		# shellcheck disable=SC2086 # the layers
 		write_chain $layers
@@ -617,6 +619,8 @@ chains_body() {
 	0 committed middle base end
 	0 pulled middle base end
 	0 moved base end
+	0 copied base end
+	15 copied pulled end
 	15 middle end
 	15 top base end
 	15 top middle end

@@ -58,7 +58,7 @@ end_guest() {
 
 boot_first() {
 	touch "$XML.new-tpm"
-	atf_check "$GUEST" start web-1
+	atf_check -o ignore "$GUEST" start web-1
 }
 
 refuses_boot() {
@@ -86,7 +86,7 @@ boot_body() {
 	refuses_boot 'cannot be written'
 	end_guest
 	atf_check mount -o remount,size=9M "$VOLUME"
-	atf_check "$GUEST" start web-1
+	atf_check -o match:"is now in $TPMS/$UUID" "$GUEST" start web-1
 	atf_check -o match:'^web.xml.tpm$' -o not-match:new-tpm cat resumed
 	atf_check -o match:"version='2.0' persistent_state='yes'/>" cat booted
 	atf_check -o inline:'600 0 1048576\n' stat -c '%a %u %s' "$XML.tpm"
@@ -163,7 +163,7 @@ copies_body() {
 	echo secret >/run/secret
 	for fault in 'ln -s /run/secret' mkfifo; do
 		$fault "$LOCAL.new" && mv "$LOCAL.new" "$LOCAL"
-		await grep -qs 'cannot be read' $STATE/uncopied
+		await grep -qs 'has not written' $STATE/uncopied
 		atf_check_equal small "$(print_slot 0)"
 		set_local small
 		await is_copied small
@@ -174,8 +174,9 @@ copies_body() {
 	set_local last
 	await grep -qs 'not yet in .*Read-only' $STATE/uncopied
 	: >/proc/$MAINPID/cmdline
-	for path in /run/proc/[0-9]*/fd/6; do
-		[ "$path" -ef "$LOCK" ] && kill "$(echo "$path" | cut -d / -f 4)" 2>/dev/null
+	find /run/proc/[0-9]*/fd/6 -lname "$LOCK" 2>/dev/null | while read -r path; do
+		[ "$(stat -L -c %d:%i "$path")" != "$(stat -c %d:%i "$LOCK")" ] ||
+		    kill "$(echo "$path" | cut -d / -f 4)" || :
 	done
 	atf_check -s exit:1 flock -n "$LOCK" true
 	atf_check mount -o remount,rw "$VOLUME"
@@ -201,7 +202,7 @@ torn_writes_body() {
 	for damaged in 0 1; do
 		for writes in 0 1; do
 			cp first "$XML.tpm"
-			atf_check "$GUEST" start web-1
+			atf_check -o ignore "$GUEST" start web-1
 			await is_copied new
 			atf_check -o ignore "$GUEST" watch web-1 free
 			chmod 755 bin/dd
@@ -214,7 +215,7 @@ torn_writes_body() {
 			chmod 644 bin/dd
 			rm torn
 			: >$FILES.held
-			atf_check "$GUEST" start web-1
+			atf_check -o ignore "$GUEST" start web-1
 			atf_check -o match:'^(new|1-changed)$' cat "$LOCAL"
 			end_guest
 		done
@@ -228,11 +229,28 @@ holds_body() {
 	boot_first
 	end_guest
 
-	# The target of a migration copies the state that has arrived.
-	set_local arrived
-	"$PWD/bin/virsh" -q -c - create --paused $STATE/xml
+	# The unit of a start that has failed ends, although its qemu lives.
+	mv $FILES.permit permit
+	atf_check -s exit:1 -e match:'no longer' "$GUEST" start web-1
+	atf_check flock -w 120 "$LOCK" true
+	mv permit $FILES.permit
+
+	# The target of a migration copies only the state that has arrived.
+	set_local earlier
+	touch -d yesterday "$LOCAL"
 	set_phase arrived 1
 	atf_check "$GUEST" start web-1
+	await grep -qs 'has not written' $STATE/uncopied
+	atf_check_equal new "$(print_slot 0)"
+	set_local arrived
+	await is_copied arrived
+
+	# Another guest with that UUID has replaced the local state.
+	echo "<uuid>$UUID</uuid>" >/run/libvirt/qemu/clone.xml
+	set_local clone
+	await grep -qs 'has not written' $STATE/uncopied
+	set_local arrived
+	rm /run/libvirt/qemu/clone.xml
 	await is_copied arrived
 
 	# After a fence the volume is mounted again, and has a newer state.
@@ -243,6 +261,18 @@ holds_body() {
 	set_local stale
 	end_guest
 	atf_check cmp newer "$XML.tpm"
+}
+
+# The running guest has no TPM, but its next boot needs one.
+atf_test_case added
+added_body() {
+	prepare_tpm
+	write_xml
+	atf_check "$GUEST" start web-1
+	write_xml "$TPM"
+	tests holder 14 'is missing'
+	sed -i "s/$UUID/$(echo $UUID | tr -d -)----/" "$XML"
+	tests spare 14 'usual form'
 }
 
 # --- adopt -------------------------------------------------------------------
@@ -271,6 +301,7 @@ prepare_adopt() {
 	FOLDER="$VOLUME/it's <a&b>"
 	XML=$FOLDER/web-1.xml
 	mkdir "$FOLDER"
+	setfacl -d -m o::r "$FOLDER" 2>/dev/null || :
 	cat >bin/clustershell <<-EOF
 	#!/bin/sh
 	[ "\$3" = --work ] || exec $O/bin/clustershell "\$@"
@@ -326,9 +357,13 @@ adopt_body() {
 		refuses_adoption 'missing: adopt the guest on the node where it last ran'
 	done
 	define_guest
+	echo 'echo error: it has snapshots; false' >on.undefine
+	refuses_adoption 'it has snapshots'
 	sed -i 's|/a&amp;b|-2|' defined
 	refuses_adoption 'outside the service'
 	atf_check ls "$FOLDER"
+	echo '<!-- elsewhere -->' >"$XML.adopt"
+	refuses_adoption 'another node has begun'
 }
 
 # The guest starts just before libvirt loses its definition.
@@ -338,7 +373,7 @@ adopt_started_body() {
 	for run in 'echo running >state' "echo later >$LOCAL" "echo later >$NVRAM"; do
 		echo "rm defined; $run" >on.undefine
 		refuses_adoption 'has run meanwhile'
-		atf_check -o not-match:nvram cat defined
+		atf_check -o not-match:'<nvram' cat defined
 		echo 'shut off' >state
 	done
 
@@ -355,7 +390,7 @@ atf_test_case adopt_killed
 adopt_killed_body() {
 	prepare_adopt
 	mkdir killers
-	for program in virsh sync mv rm; do
+	for program in virsh sync ln mv rm; do
 		cat >killers/$program <<-EOF
 		#!/bin/sh
 		PATH=\${PATH#*:}
@@ -383,6 +418,7 @@ atf_init_test_cases() {
 	atf_add_test_case copies
 	atf_add_test_case torn_writes
 	atf_add_test_case holds
+	atf_add_test_case added
 	atf_add_test_case adopt
 	atf_add_test_case adopt_started
 	atf_add_test_case adopt_killed

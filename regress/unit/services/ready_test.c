@@ -183,6 +183,17 @@ ATF_TC_BODY(last_guard, tc)
 	SOON(runs_on(ALPHA));
 }
 
+ATF_TC_WITHOUT_HEAD(hung_beside_guard);
+ATF_TC_BODY(hung_beside_guard, tc)
+{
+	farm_begin(GUARDED);
+	last->etc_full = true;
+	farm_run(MINUTE);
+	beta->wakes_at = farm.now + 10 * MINUTE;
+	last->etc_full = false;
+	AWAIT(2 * MINUTE, runs_on(ALPHA));
+}
+
 /* The alerts rely on this count, which a new runner keeps. */
 ATF_TC_WITHOUT_HEAD(interruptions);
 ATF_TC_BODY(interruptions, tc)
@@ -218,5 +229,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, announcements);
 	ATF_TP_ADD_TC(tp, guards);
 	ATF_TP_ADD_TC(tp, last_guard);
+	ATF_TP_ADD_TC(tp, hung_beside_guard);
 	return atf_no_error();
 }

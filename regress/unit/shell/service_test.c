@@ -601,8 +601,8 @@ ATF_TC_BODY(guest_limits, tc)
 		(void)strlcpy(models[i].report.obstacle,
 		    "the guest's emulated TPM would lose its keys at each boot",
 		    SERVICE_TEXT);
-	expect_health("SERVICE_UNREADY", "a TPM cannot run on m1, m2");
-	expect_health("SERVICE_NO_FAILOVER", "with a TPM: upgrade it");
+	expect_health("SERVICE_NO_FAILOVER", "ready: its version cannot run");
+	expect_health("SERVICE_NO_FAILOVER", "a TPM cannot run on m1, m2");
 }
 
 ATF_TC_WITHOUT_HEAD(guest_beside_old);
