@@ -19,6 +19,7 @@
 #include "job_internal.h"
 
 #define NO_CARRIER_US (RESERVE_CARRIER_SECONDS * UINT64_C(1000000))
+#define SILENT_PATH_US (RESERVE_PATH_SECONDS * UINT64_C(1000000))
 /* From this exit status on, proof_result has the order of fence_plug. */
 #define FIRST_FINDING 3
 
@@ -46,6 +47,21 @@ has_carrier(const struct conf_node *n, const struct conf_node *peer)
 	return found;
 }
 
+/*
+ * keys.11.  A path that falls silent after the driver's decision delays the
+ * proof.  The driver allows for that if the timeout exceeds the least of E067.
+ */
+static uint64_t
+get_deadline(const struct job *j)
+{
+	const uint64_t least = UINT64_C(1000000) *
+	    (conf_reservation_get_wait(conf_reservation(j->r.conf)) +
+		RESERVE_MARGIN_SECONDS);
+	const uint64_t spare = j->r.timeout_us - MIN(least, j->r.timeout_us);
+
+	return j->deadline - MIN(spare, SILENT_PATH_US);
+}
+
 bool
 job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 {
@@ -60,7 +76,7 @@ job_reserve_input(struct job *j, const char *action, struct wbuf *w)
 		.self = self,
 		.target = j->r.victim->id,
 		.disks = ours & theirs,
-		.deadline = j->r.action == FENCE_OFF ? j->deadline : 0 };
+		.deadline = j->r.action == FENCE_OFF ? get_deadline(j) : 0 };
 
 	if (j->r.action == FENCE_UNFENCE)
 		r.registered = ours & ~j->r.unkeyed;

@@ -6,7 +6,7 @@
  * keys.1, 2, 5, 7 and 9 to 11.
  */
 
-#include <unistd.h>
+#include <errno.h>
 
 #include "base/clock.h"
 #include "config/conf_reservation.h"
@@ -138,16 +138,17 @@ remove_key(struct disk *d, uint64_t key, uint64_t victim, bool *settles)
 static void
 settle(struct disk *disks, unsigned n, uint64_t victim)
 {
-	const uint64_t began = clock_read_us(CLOCK_MONOTONIC);
-	const unsigned wait = get_wait(disks);
-	uint64_t spent;
+	struct timespec end;
 
+	(void)clock_gettime(CLOCK_MONOTONIC, &end);
+	end.tv_sec += get_wait(disks);
 	for (struct disk *d = disks; d < disks + n; d++)
 		for (struct path *p = d->paths; p < d->paths + d->npaths; p++)
 			p->silent = p->fd == -1;
 	(void)watch_victim(disks, n, victim);
-	spent = (clock_read_us(CLOCK_MONOTONIC) - began) / 1000000;
-	(void)sleep(wait - (unsigned)MIN(spent, wait));
+	while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) ==
+	    EINTR)
+		;
 }
 
 /* keys.1, for all but the victim's key. */

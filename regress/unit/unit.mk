@@ -16,7 +16,7 @@ LDFLAGS_diskfence_ack_test := -Xlinker --wrap=machine_identity
 LDFLAGS_fence_job_test := -Xlinker --wrap=clock_boot_us
 LDFLAGS_fence_judge_test := -Xlinker --wrap=log_info
 LDFLAGS_reserve_test := $(O)/regress/unit/reserve.a $(TEST_LIBS) \
-    -Xlinker --wrap=ioctl -Xlinker --wrap=sleep
+    -Xlinker --wrap=ioctl -Xlinker --wrap=clock_nanosleep
 LDFLAGS_reserve_job_test := -Xlinker --wrap=job_fail -Xlinker --wrap=job_finish_test
 LDFLAGS_reserve_model_test := $(LDFLAGS_reserve_test)
 LDFLAGS_reserve_paths_test := $(O)/regress/unit/reserve.a \

@@ -13,6 +13,7 @@
 #include <stdio.h>
 
 #include "array_model.h"
+#include "base/clock.h"
 #include "base/buf.h"
 
 enum answer {
@@ -37,7 +38,8 @@ struct nexus {
 struct array array;
 
 int __wrap_ioctl(int, unsigned long, ...);
-unsigned __wrap_sleep(unsigned);
+int __wrap_clock_nanosleep(clockid_t, int, const struct timespec *,
+    struct timespec *);
 
 static bool
 behaves(enum behaviour b)
@@ -161,7 +163,7 @@ run_preempt(const struct nexus *x, uint64_t key, uint64_t other, uint8_t type)
 	array.seen.released |= left == 0;
 	x->lun->type = left == 0 ? 0 : type;
 	x->lun->aborting = true;
-	array.seen.slept = 0;
+	array.seen.slept_ms = 0;
 	return GOOD;
 }
 
@@ -557,11 +559,17 @@ __wrap_ioctl(int fd, unsigned long request, ...)
 	return array.nvme ? statuses[answer] : reply_scsi(&x, arg, answer);
 }
 
-unsigned
-__wrap_sleep(unsigned seconds)
+int
+__wrap_clock_nanosleep(clockid_t id, int flags, const struct timespec *end,
+    struct timespec *left)
 {
+	const uint64_t now = clock_read_us(id) / 1000;
+	const uint64_t until =
+	    (uint64_t)end->tv_sec * 1000 + (uint64_t)end->tv_nsec / 1000000;
+
+	ATF_REQUIRE(flags == TIMER_ABSTIME);
 	array.seen.sleeps++;
-	array.seen.slept += seconds;
+	array.seen.slept_ms += until - MIN(now, until);
 	for (unsigned i = 0; i < ARRAY_DISKS * ARRAY_SERVERS; i++)
 		array.luns[i / ARRAY_SERVERS][i % ARRAY_SERVERS].aborting =
 		    false;

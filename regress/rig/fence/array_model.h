@@ -3,7 +3,7 @@
 
 /*
  * A model of a SCSI or NVMe array with its hosts, under the code of
- * fence/reserve.  It answers ioctl(2), and stands in for sleep(3), sysfs,
+ * fence/reserve.  It answers ioctl(2), and stands in for the wait, sysfs,
  * multipathd and the processes of paths.c.  The answers are those that LIO, tgt
  * and Linux's NVMe target give.
  *
@@ -113,7 +113,7 @@ struct array {
 	/* Observations, which array_open() does not reset. */
 	struct observed {
 		unsigned commands, sleeps, timeouts, removals;
-		unsigned slept;		/* seconds since the last removal */
+		uint64_t slept_ms;	/* since the last removal */
 		bool	 lost_names;	/* a fault has hit READ FULL STATUS */
 		bool	 released;	/* the last key has gone */
 		bool	 stopped_persisting;

@@ -168,7 +168,12 @@ ATF_TC_BODY(deadline, tc)
 	struct conf *c = configure();
 	struct job_request r = { .conf = c, .action = FENCE_OFF };
 
-	ATF_CHECK(asks(1, 3, r, "/none/one\nend=123456789012\n"));
+	/* The driver allows for a silent path, as far as E067 leaves time. */
+	ATF_CHECK(asks(1, 3, r, "/none/one\nend=123453789012\n"));
+	c->devices->timeout_us = 16000000;
+	ATF_CHECK(asks(1, 3, r, "\nend=123455789012\n"));
+	c->devices->wait_us = 6000000;
+	ATF_CHECK(asks(1, 3, r, "\nend=123456789012\n"));
 	r.action = FENCE_UNFENCE;
 	ATF_CHECK(asks(1, 1, r, "\nend=0\n"));
 	conf_free(c);

@@ -410,15 +410,18 @@ BOTH_PROTOCOLS(removed_node)
 	    proof_run(array_open(A), 1, KEY(A), KEY(A), nodes));
 }
 
-/* The wait subtracts the time of a survey, so the clock must stand still. */
+static long command_ms;
+
+/* The wait includes a survey, so only commands may take time. */
 int
 clock_gettime(clockid_t id, struct timespec *t)
 {
-	*t = (struct timespec){ .tv_sec = 1 };
+	const long ms = 1000 + command_ms * (long)array.seen.commands;
+
+	*t = (struct timespec){ ms / 1000, ms % 1000 * 1000000 };
 	return 0;
 }
 
-/* keys.10.  The model itself refuses the wrong kind of preemption. */
 /* Fences B in an attempt that ends after so many seconds. */
 static bool
 fence_within(uint64_t seconds, unsigned wait)
@@ -445,9 +448,27 @@ SCSI_ONLY(deadline)
 	ATF_CHECK(fence_within(3600, 3000));
 	ATF_CHECK(
 	    !array_accepts_write(B, 0, 0) && !array_accepts_write(B, 0, 1));
-	ATF_CHECK_EQ(3000, array.seen.slept);
+	ATF_CHECK_EQ(3000000, array.seen.slept_ms);
 }
 
+/* keys.10 and 11.  The survey and the sleep add up to exactly the wait. */
+SCSI_ONLY(slow_survey)
+{
+	for (command_ms = 10; command_ms < 3000; command_ms += 130) {
+		uint64_t began, survey_ms;
+		struct disk *d;
+
+		start_all(false, IS_LIO, 1);
+		d = array_open(A);
+		began = clock_read_us(CLOCK_MONOTONIC);
+		ATF_REQUIRE(survey_take(d, 2, ASK_KEYS, 0));
+		survey_ms = (clock_read_us(CLOCK_MONOTONIC) - began) / 1000;
+		ATF_REQUIRE(survey_ms > 0 && fence(A, B));
+		ATF_CHECK_EQ(5000 - MIN(survey_ms, 5000), array.seen.slept_ms);
+	}
+}
+
+/* keys.10.  The model itself refuses the wrong kind of preemption. */
 SCSI_ONLY(lio)
 {
 	struct disk *d;
@@ -457,11 +478,11 @@ SCSI_ONLY(lio)
 	ATF_CHECK_EQ(PROOF_PASSED, proof_run(d, 2, KEY(A), KEY(B), NULL));
 	ATF_CHECK(preempt_get_lio_wait(d, 2) == 5 && array.seen.sleeps == 0);
 	ATF_CHECK(fence(A, B) && array.seen.sleeps == 1);
-	ATF_CHECK_EQ(5, array.seen.slept);
+	ATF_CHECK_EQ(5000, array.seen.slept_ms);
 	/* A successor cannot know when the key has gone. */
-	ATF_CHECK(fence(C, B) && array.seen.slept == 10);
+	ATF_CHECK(fence(C, B) && array.seen.slept_ms == 10000);
 	ATF_CHECK(preempt_remove(array_open(A), KEY(A), KEY(C)));
-	ATF_CHECK_EQ(5, array.seen.slept);
+	ATF_CHECK_EQ(5000, array.seen.slept_ms);
 }
 
 SCSI_ONLY(lio_new_login)
@@ -481,7 +502,7 @@ SCSI_ONLY(lio_signs)
 			array.fault = FAULT_ERROR;
 			array.fault_at = at;
 			ATF_CHECK(fence(A, B) || fence(C, B));
-			ATF_CHECK(array.seen.slept >= 5);
+			ATF_CHECK(array.seen.slept_ms >= 5000);
 		}
 }
 
@@ -510,14 +531,14 @@ BOTH_PROTOCOLS(settings)
 	/* A wait changes no command. */
 	start_all(nvme, 0, 1);
 	ATF_CHECK(preempt_fence(open_with(25, false), 1, KEY(A), KEY(B)));
-	ATF_CHECK_EQ(25, array.seen.slept);
+	ATF_CHECK_EQ(25000, array.seen.slept_ms);
 	/* Only the operator knows this array.  NVMe ignores the setting. */
 	start_all(nvme, nvme ? 0 : IS_LIO, 1);
 	array.hidden = SIGNS;
 	ATF_CHECK_EQ(PROOF_PASSED,
 	    proof_run(open_with(0, true), 1, KEY(A), KEY(B), NULL));
 	ATF_CHECK(preempt_fence(open_with(0, true), 1, KEY(A), KEY(B)));
-	ATF_CHECK_EQ(nvme ? 0 : 5, array.seen.slept);
+	ATF_CHECK_EQ(nvme ? 0 : 5000, array.seen.slept_ms);
 	/* tgt stays refused, also if its list of commands fails once. */
 	for (unsigned at = 0; at < 10; at++) {
 		start_all(nvme, NO_ABORT, 1);
@@ -721,6 +742,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, forgets_keys);
 	ATF_TP_ADD_TC(tp, removed_node);
 	ATF_TP_ADD_TC(tp, deadline);
+	ATF_TP_ADD_TC(tp, slow_survey);
 	ATF_TP_ADD_TC(tp, lio);
 	ATF_TP_ADD_TC(tp, lio_new_login);
 	ATF_TP_ADD_TC(tp, lio_signs);
