@@ -18,7 +18,7 @@
 #include "host/carrier.h"
 #include "job_internal.h"
 
-#define NO_CARRIER_US (RESERVE_CARRIER_SECONDS * UINT64_C(1000000))
+#define NO_CARRIER_US  (RESERVE_CARRIER_SECONDS * UINT64_C(1000000))
 #define SILENT_PATH_US (RESERVE_PATH_SECONDS * UINT64_C(1000000))
 /* From this exit status on, proof_result has the order of fence_plug. */
 #define FIRST_FINDING 3
@@ -33,7 +33,10 @@ jobs_set_node(const char *dir, uint16_t node)
 	self = node;
 }
 
-/* The node that has lost its network should lose the race. */
+/*
+ * The node that has lost its network should lose the race.  A dynamic route
+ * also vanishes with a dead peer, whose fence must not wait.
+ */
 static bool
 has_carrier(const struct conf_node *n, const struct conf_node *peer)
 {
@@ -41,7 +44,8 @@ has_carrier(const struct conf_node *n, const struct conf_node *peer)
 	bool found = false;
 
 	for (unsigned k = 0; !found && k < MIN(n->nlinks, peer->nlinks); k++)
-		found = carrier_detect(fd, n->links[k], peer->links[k]);
+		found = carrier_detect(fd, n->links[k], peer->links[k],
+		    CARRIER_ROUTE_OPTIONAL);
 	if (fd != -1)
 		close(fd);
 	return found;

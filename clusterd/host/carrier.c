@@ -5,11 +5,13 @@
  * The test of the carrier, for fences, quorum devices and services.  A link has
  * a carrier if the machine has its address and a route to the peer, and the
  * route's interface has a carrier.  A VLAN also needs the carrier of its
- * parent, which the kernel copies up to a second late.  A bond or a bridge
- * needs that of one port, and the ports of guests (tun, veth) do not count:
- * they would keep a bridge up without its cable.  An interface without other
- * ports is judged by its own state.  A dormant interface, which awaits 802.1X,
- * has no carrier.
+ * parent, which the kernel copies up to a second late.  A dormant interface,
+ * which awaits 802.1X, has no carrier.
+ *
+ * A bond or a bridge needs the carrier of one port, and the ports of guests do
+ * not count: they would keep a bridge up without its cable.  A tun or a veth
+ * can also be the uplink, so only its name makes it a guest's port.  An
+ * interface with no other types of ports is judged by its own state.
  *
  * These requests wait while a driver holds the kernel's lock of the interfaces,
  * so neither the engine nor the parent makes them.
@@ -19,6 +21,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <linux/if.h>
 #include <linux/rtnetlink.h>
 
@@ -33,7 +36,7 @@ enum {
 
 struct interface {
 	uint32_t index, master, parent; /* 0: none */
-	bool up, guest;
+	bool up, guest, tun_or_veth;
 };
 
 struct answer {
@@ -42,6 +45,14 @@ struct answer {
 	unsigned n;
 	struct interface v[INTERFACES_MAX];
 };
+
+#define HEX "[0-9a-f]"
+
+/* The names that libvirt, Proxmox VE and managers of containers generate. */
+static const char *const guest_names[] = { "vnet[0-9]*", "tap[0-9]*i[0-9]*",
+	"veth[0-9]*i[0-9]*", "fwpr[0-9]*",
+	"tap" HEX HEX HEX HEX HEX HEX HEX "*",
+	"veth" HEX HEX HEX HEX HEX HEX HEX "*" };
 
 static struct answer last;
 
@@ -86,6 +97,21 @@ find_index(struct rbuf r, unsigned type)
 	return index;
 }
 
+static bool
+has_name_of_guest(struct rbuf r)
+{
+	char name[IFNAMSIZ] = "";
+	struct rbuf value;
+
+	if (find_attribute(r, IFLA_IFNAME, &value))
+		rbuf_bytes(&value, name,
+		    MIN(rbuf_left(&value), sizeof(name) - 1));
+	for (size_t i = 0; i < NITEMS(guest_names); i++)
+		if (fnmatch(guest_names[i], name, 0) == 0)
+			return true;
+	return false;
+}
+
 static void
 take_interface(struct rbuf r, struct interface *f)
 {
@@ -103,10 +129,12 @@ take_interface(struct rbuf r, struct interface *f)
 	    rbuf_u8(&value) == IF_OPER_DORMANT;
 	f->index = (uint32_t)head.ifi_index;
 	f->up = (head.ifi_flags & IFF_LOWER_UP) != 0 && !dormant;
-	f->guest = strcmp(kind, "tun") == 0 || strcmp(kind, "veth") == 0;
+	f->tun_or_veth = strcmp(kind, "tun") == 0 || strcmp(kind, "veth") == 0;
+	f->guest = f->tun_or_veth && has_name_of_guest(r);
 	f->master = find_index(r, IFLA_MASTER);
 	/* The link of a veth is its other end. */
-	f->parent = f->guest || find_attribute(r, IFLA_LINK_NETNSID, &value) ?
+	f->parent =
+	    f->tun_or_veth || find_attribute(r, IFLA_LINK_NETNSID, &value) ?
 	    0 :
 	    find_index(r, IFLA_LINK);
 }
@@ -166,7 +194,8 @@ ask_kernel(int fd, struct nlmsghdr *request, struct answer *a)
 }
 
 static int
-ask_route(int fd, const char *ours, const char *theirs, struct answer *a)
+ask_route(int fd, const char *ours, const char *theirs, unsigned flags,
+    struct answer *a)
 {
 	uint8_t family = strchr(ours, ':') != NULL ? AF_INET6 : AF_INET;
 	uint8_t bits = family == AF_INET6 ? 128 : 32;
@@ -182,7 +211,8 @@ ask_route(int fd, const char *ours, const char *theirs, struct answer *a)
 		    .nlmsg_flags = NLM_F_REQUEST },
 		.route = { .rtm_family = family,
 		    .rtm_dst_len = bits,
-		    .rtm_src_len = bits } };
+		    .rtm_src_len = bits,
+		    .rtm_flags = flags } };
 	uint8_t *second = q.attributes + from.rta_len;
 
 	memcpy(q.attributes, &from, sizeof(from));
@@ -212,7 +242,7 @@ static bool
 has_carrier(const struct answer *a, uint32_t index, unsigned layer)
 {
 	const struct interface *f, *end = a->v + a->n;
-	bool has_ports = false;
+	bool has_cable = false;
 
 	for (f = a->v; f < end && f->index != index; f++)
 		;
@@ -227,9 +257,9 @@ has_carrier(const struct answer *a, uint32_t index, unsigned layer)
 			continue;
 		if (has_carrier(a, f->index, layer + 1))
 			return true;
-		has_ports = true;
+		has_cable |= !f->tun_or_veth;
 	}
-	return !has_ports;
+	return !has_cable;
 }
 
 bool
@@ -239,9 +269,12 @@ carrier_detect_interface(int fd, uint32_t index)
 }
 
 bool
-carrier_detect(int fd, const char *ours, const char *theirs)
+carrier_detect(int fd, const char *ours, const char *theirs,
+    enum carrier_route route)
 {
-	int error = ask_route(fd, ours, ours, &last);
+	/* With that flag, the answer names the interface of our address. */
+	int error = ask_route(fd, ours, ours, RTM_F_FIB_MATCH, &last);
+	const uint32_t own = error == 0 ? last.route : 0;
 
 	/*
 	 * A network manager removes the address when the carrier is lost.  IPv6
@@ -249,8 +282,9 @@ carrier_detect(int fd, const char *ours, const char *theirs)
 	 */
 	if (error == 0 && !last.local)
 		return false;
-	error = ask_route(fd, ours, theirs, &last);
-	if (error != 0)
-		return error != ENETUNREACH && error != EHOSTUNREACH;
-	return carrier_detect_interface(fd, last.route);
+	error = ask_route(fd, ours, theirs, 0, &last);
+	if (error == ENETUNREACH || error == EHOSTUNREACH)
+		return route == CARRIER_ROUTE_OPTIONAL && own != 0 &&
+		    carrier_detect_interface(fd, own);
+	return error != 0 || carrier_detect_interface(fd, last.route);
 }

@@ -169,7 +169,8 @@ report_carrier(const struct msg *m)
 		rbuf_str(&r, theirs, sizeof(theirs));
 		if (r.err)
 			fatalx("engine: malformed M_QDEVICE_CARRIER");
-		found = carrier_detect(self.netlink, ours, theirs);
+		found = carrier_detect(self.netlink, ours, theirs,
+		    CARRIER_ROUTE_NEEDED);
 	}
 	if (ipc_send(self.engine, M_QDEVICE_CARRIER, 0, &found, 1, -1) == -1)
 		engine_lost(NULL, errno);

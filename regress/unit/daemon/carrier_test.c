@@ -5,12 +5,16 @@
  * Proves carrier_detect() on the kernel's interfaces, in a network namespace,
  * and that fences and services agree with it.  A macvlan stands for a VLAN, and
  * for a bridge's port with a cable.  Not every kernel has bonds and VLANs, so
- * the case "layers" writes the kernel's answers itself.
+ * the case "layers" writes the kernel's answers itself.  The case "real_layers"
+ * exists only for net/kernel/carrier_kernel_test, which has such a kernel.
  */
 
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <fcntl.h>
 #include <linux/if.h>
+#include <linux/if_tun.h>
 #include <linux/rtnetlink.h>
 #include <poll.h>
 #include <sched.h>
@@ -31,6 +35,12 @@ run_shell(const char *line)
 	return sh_status(NULL, 0, "%s", line) == 0;
 }
 
+static bool
+detect(int fd, const char *ours, const char *theirs)
+{
+	return carrier_detect(fd, ours, theirs, CARRIER_ROUTE_NEEDED);
+}
+
 /* eth has a carrier while its other end, cable, is up. */
 static void
 enter_namespace(void)
@@ -47,7 +57,7 @@ static bool
 detect_after(const char *line)
 {
 	ATF_REQUIRE_MSG(run_shell(line), "%s", line);
-	return carrier_detect(netlink, "10.0.0.1", "10.0.0.2");
+	return detect(netlink, "10.0.0.1", "10.0.0.2");
 }
 
 /* The kernel enables a bridge's port some time after the command. */
@@ -55,7 +65,7 @@ static bool
 await_carrier(void)
 {
 	for (unsigned i = 0; i < 3000; i++) {
-		if (carrier_detect(netlink, "10.0.0.1", "10.0.0.2"))
+		if (detect(netlink, "10.0.0.1", "10.0.0.2"))
 			return true;
 		(void)poll(NULL, 0, 10);
 	}
@@ -68,9 +78,9 @@ ATF_TC_BODY(plain, tc)
 	enter_namespace();
 	ATF_CHECK(detect_after("ip address add 10.0.0.1/24 dev eth"));
 	ATF_CHECK(!detect_after("ip link set cable down"));
-	ATF_CHECK(carrier_detect(netlink, "127.0.0.2", "127.0.0.3"));
-	ATF_CHECK(carrier_detect(netlink, "tipc:1", "tipc:2"));
-	ATF_CHECK(carrier_detect(-1, "10.0.0.1", "10.0.0.2"));
+	ATF_CHECK(detect(netlink, "127.0.0.2", "127.0.0.3"));
+	ATF_CHECK(detect(netlink, "tipc:1", "tipc:2"));
+	ATF_CHECK(detect(-1, "10.0.0.1", "10.0.0.2"));
 	ATF_CHECK(detect_after("ip link set cable up"));
 	ATF_CHECK(!detect_after("ip link set eth down"));
 	ATF_CHECK(detect_after("ip link set eth up"));
@@ -88,7 +98,7 @@ ATF_TC_BODY(address_length, tc)
 
 	ATF_REQUIRE(
 	    socketpair(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0, ends) == 0);
-	(void)carrier_detect(ends[0], "10.0.0.1", "10.0.0.2");
+	(void)detect(ends[0], "10.0.0.1", "10.0.0.2");
 	ATF_CHECK_EQ(NLMSG_LENGTH(sizeof(struct rtmsg)) + 2 * RTA_LENGTH(4),
 	    recv(ends[1], request, sizeof(request), 0));
 }
@@ -99,12 +109,18 @@ ATF_TC_BODY(ipv6, tc)
 	enter_namespace();
 	if (!run_shell("ip address add fd00::1/64 dev eth nodad"))
 		atf_tc_skip("needs IPv6");
-	ATF_CHECK(carrier_detect(netlink, "fd00::1", "fd00::2"));
+	ATF_CHECK(detect(netlink, "fd00::1", "fd00::2"));
 	ATF_REQUIRE(run_shell("ip link set cable down"));
-	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd00::2"));
-	ATF_REQUIRE(run_shell("ip link set cable up && ip address flush eth && "
+	ATF_CHECK(!detect(netlink, "fd00::1", "fd00::2"));
+	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd01::2",
+	    CARRIER_ROUTE_OPTIONAL));
+	ATF_REQUIRE(run_shell("ip link set cable up"));
+	ATF_CHECK(!detect(netlink, "fd00::1", "fd01::2"));
+	ATF_CHECK(carrier_detect(netlink, "fd00::1", "fd01::2",
+	    CARRIER_ROUTE_OPTIONAL));
+	ATF_REQUIRE(run_shell("ip address flush eth && "
 			      "ip -6 route add default dev cable"));
-	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd00::2"));
+	ATF_CHECK(!detect(netlink, "fd00::1", "fd00::2"));
 }
 
 /* The list of interfaces fills several datagrams. */
@@ -116,7 +132,7 @@ ATF_TC_BODY(bridge, tc)
 		       "ip -batch - && ip link add sw up type bridge && "
 		       "ip link add port link eth up master sw type macvlan"))
 		atf_tc_skip("needs bridge and macvlan");
-	ATF_REQUIRE(run_shell("ip link add guest up master sw type veth "
+	ATF_REQUIRE(run_shell("ip link add vnet0 up master sw type veth "
 			      "peer name inside && ip link set inside up && "
 			      "ip address add 10.0.0.1/24 dev sw"));
 	ATF_CHECK(await_carrier());
@@ -188,7 +204,7 @@ ATF_TC_BODY(users, tc)
 	if (!run_shell("ip link add sw up type bridge && "
 		       "ip link add port link eth up master sw type macvlan"))
 		atf_tc_skip("needs bridge and macvlan");
-	check_users("ip link add guest up master sw type veth peer name in && "
+	check_users("ip link add vnet0 up master sw type veth peer name in && "
 		    "ip link set in up && ip address add 10.0.0.1/24 dev sw",
 	    true);
 	check_users("ip link set cable down", false);
@@ -208,6 +224,63 @@ ATF_TC_BODY(users, tc)
 	ATF_CHECK(!is_service_plugged("127.0.0.9/8"));
 }
 
+/* The uplink is a veth, beside a dead cable and a guest. */
+ATF_TC_WITHOUT_HEAD(veth_uplink);
+ATF_TC_BODY(veth_uplink, tc)
+{
+	static const char *const guests[] = { "vnet12", "tap100i0", "fwpr100p0",
+		"veth100i1", "veth3fa85c1", "tap3fa85c1d" };
+	static const char *const uplinks[] = { "eth0", "host0", "veth0", "tap0",
+		"tap_vpn", "veth-uplink" };
+	char line[160];
+
+	enter_namespace();
+	if (!run_shell("ip link add sw up type bridge && "
+		       "ip link add port link eth up master sw type macvlan"))
+		atf_tc_skip("needs bridge and macvlan");
+	ATF_REQUIRE(
+	    run_shell("ip link add x master sw type veth peer name far && "
+		      "ip link set far up && ip link set cable down && "
+		      "ip address add 10.0.0.1/24 dev sw"));
+	for (size_t i = 0; i < NITEMS(guests); i++) {
+		const char *was = i == 0 ? "x" : guests[i - 1];
+
+		snprintf(line, sizeof(line),
+		    "ip link set %s down && ip link set %s name %s up", was,
+		    was, uplinks[i]);
+		check_users(line, true);
+		snprintf(line, sizeof(line),
+		    "ip link set %s down && ip link set %s name %s up",
+		    uplinks[i], uplinks[i], guests[i]);
+		ATF_REQUIRE(run_shell(line));
+		/* Only a bridge that is up again proves the rule. */
+		check_users("for i in $(seq 3000); do "
+			    "ip link show sw | grep -q LOWER_UP && exit; "
+			    "sleep 0.01; done; exit 1",
+		    false);
+	}
+}
+
+/* A routing daemon withdraws the route to a dead peer. */
+ATF_TC_WITHOUT_HEAD(routed);
+ATF_TC_BODY(routed, tc)
+{
+	enter_namespace();
+	ATF_CHECK(detect_after("ip address add 10.0.0.1/32 dev eth && "
+			       "ip route add 10.0.0.0/24 dev eth"));
+	ATF_CHECK(!detect_after("ip route delete 10.0.0.0/24"));
+	ATF_CHECK(fences_at_once());
+	ATF_REQUIRE(run_shell("ip link set cable down"));
+	ATF_CHECK(!fences_at_once());
+	ATF_REQUIRE(run_shell("ip address flush eth"));
+	ATF_CHECK(!fences_at_once());
+	ATF_REQUIRE(run_shell("ip address add 10.0.0.1/32 dev lo && "
+			      "ip route add unreachable 10.0.0.2"));
+	ATF_CHECK(fences_at_once());
+	ATF_REQUIRE(run_shell("ip route replace 10.0.0.2 dev eth"));
+	ATF_CHECK(!fences_at_once());
+}
+
 ATF_TC_WITHOUT_HEAD(dormant);
 ATF_TC_BODY(dormant, tc)
 {
@@ -218,13 +291,74 @@ ATF_TC_BODY(dormant, tc)
 	    false);
 }
 
+/* As qemu or a VPN does, gives a tap a carrier while it stays open. */
+static int
+open_tap(const char *name)
+{
+	struct ifreq r = { .ifr_flags = IFF_TAP };
+	const int fd = open("/dev/net/tun", O_RDWR | O_CLOEXEC);
+
+	strlcpy(r.ifr_name, name, sizeof(r.ifr_name));
+	ATF_REQUIRE(ioctl(fd, TUNSETIFF, &r) == 0);
+	return fd;
+}
+
+/* Pulls the cables of the two cards, and puts them back. */
+static void
+check_cables(const char *line)
+{
+	check_users(line, true);
+	check_users("ip link set nic1 carrier off", true);
+	check_users("ip link set nic2 carrier off", false);
+	check_users("ip link set nic1 carrier on", true);
+	check_users("ip link set nic2 carrier on", true);
+}
+
+/* A dummy stands for a card.  The guest keeps the bridge up throughout. */
+ATF_TC_WITHOUT_HEAD(real_layers);
+ATF_TC_BODY(real_layers, tc)
+{
+	int guest, vpn;
+
+	enter_namespace();
+	guest = open_tap("vnet0");
+	check_users("ip link add sw up type bridge && "
+		    "ip link set vnet0 up master sw && "
+		    "ip tuntap add unused mode tap && "
+		    "ip link set unused up master sw && "
+		    "ip address add 10.0.0.1/24 dev sw",
+	    true);
+	check_cables("ip link add nic1 up master sw type dummy && "
+		     "ip link add nic2 up master sw type dummy");
+	check_cables("ip link add bond up master sw type bond "
+		     "mode active-backup miimon 100 && for i in nic1 nic2; do "
+		     "ip link set $i down && ip link set $i master bond; done");
+	check_cables("ip link set bond nomaster && "
+		     "ip link add below link bond up master sw type vlan id 5");
+	check_cables("ip address flush sw && ip link delete below && "
+		     "ip link set bond master sw && "
+		     "ip link add above link sw up type vlan id 6 && "
+		     "ip address add 10.0.0.1/24 dev above");
+	check_users("ip link set nic1 carrier off && "
+		    "ip link set nic2 carrier off",
+	    false);
+	vpn = open_tap("tap0");
+	check_users("ip link set tap0 up master sw", true);
+	close(vpn);
+	check_users(":", false);
+	close(guest);
+}
+
 struct row {
 	const char *kind;
 	uint32_t master, link; /* the index of a row is its position, from 1 */
 	bool up, dormant;
 };
 
-/* Gives these interfaces as the answer to a request, and judges the first. */
+/*
+ * Gives these interfaces as the answer to a request, and judges the first.
+ * Each one that is up has the name of a guest's port, whatever its type.
+ */
 static bool
 judge_rows(const struct row *rows)
 {
@@ -238,12 +372,15 @@ judge_rows(const struct row *rows)
 		uint32_t link_index;
 		struct rtattr state;
 		uint8_t operstate[4];
+		struct rtattr label;
+		char interface[16];
 		struct rtattr info, kind;
 		char name[16];
 	} m = { .head = { sizeof(m), RTM_NEWLINK, NLM_F_MULTI, ++seq, 0 },
 		.master = { RTA_LENGTH(4), IFLA_MASTER },
 		.link = { RTA_LENGTH(4), IFLA_LINK },
 		.state = { RTA_LENGTH(1), IFLA_OPERSTATE },
+		.label = { RTA_LENGTH(16), IFLA_IFNAME },
 		.info = { RTA_LENGTH(RTA_LENGTH(16)), IFLA_LINKINFO },
 		.kind = { RTA_LENGTH(16), IFLA_INFO_KIND } };
 	int ends[2];
@@ -256,6 +393,8 @@ judge_rows(const struct row *rows)
 		m.master_index = r->master;
 		m.link_index = r->link;
 		m.operstate[0] = r->dormant ? IF_OPER_DORMANT : IF_OPER_UNKNOWN;
+		strlcpy(m.interface, r->up ? "vnet0" : "tap0",
+		    sizeof(m.interface));
 		strlcpy(m.name, r->kind, sizeof(m.name));
 		ATF_REQUIRE(write(ends[1], &m, sizeof(m)) == sizeof(m));
 	}
@@ -313,7 +452,11 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, ipv6);
 	ATF_TP_ADD_TC(tp, bridge);
 	ATF_TP_ADD_TC(tp, users);
+	ATF_TP_ADD_TC(tp, veth_uplink);
+	ATF_TP_ADD_TC(tp, routed);
 	ATF_TP_ADD_TC(tp, dormant);
 	ATF_TP_ADD_TC(tp, layers);
+	if (getenv("KERNEL_HAS_BONDS") != NULL)
+		ATF_TP_ADD_TC(tp, real_layers);
 	return atf_no_error();
 }
