@@ -14,6 +14,7 @@
 #            unless the installed version has changed since.
 
 UPGRADING=$ETC/upgrading
+START_LIMIT=900 # seconds for the start of a unit that has no timeout
 
 # runs_installed PIDFILE
 runs_installed() {
@@ -75,7 +76,9 @@ list_runs() {
 		run=down
 		! is_active || run=$(property InvocationID)
 		case $(property ActiveState),$(property NRestarts),$(property Job) in
-		activating,0,?*) run=starts ;;
+		activating,0,?*)
+			[ "$(property TimeoutStartUSec)" = infinity ] &&
+			    [ "$(date +%s)" -ge "$starts_end" ] || run=starts ;;
 		inactive,*,) ! may_rest "$unit" || run=rests ;;
 		esac
 		say "$unit $run"
@@ -93,6 +96,11 @@ may_rest() {
 list_failed_units() {
 	grep -q ^unit= "$tmp/record" || return
 	list_runs >"$tmp/runs"
+	sed -n 's/ starts$//p' "$tmp/runs" | while IFS= read -r unit; do
+		grep -qsxF -- "$unit" "$tmp/named" && continue
+		say "$unit" >>"$tmp/named"
+		say "${who}waiting for the start of $unit..." >&2
+	done
 	grep -Ev ' (down|starts)$' "$tmp/runs" >"$tmp/up"
 	sleep $WATCH
 	list_runs >"$tmp/runs"
@@ -126,6 +134,7 @@ step_settle() {
 	await_none list_losses 120 "this node no longer has, for the reason that \"clustershell health\" gives:"
 	_skip=''
 	[ ! -e $UPGRADING ] || _skip=", or delete their lines in $UPGRADING to go on without them"
+	starts_end=$(($(date +%s) + START_LIMIT))
 	await_none list_failed_units 120 "these units have not returned; see \"systemctl status\"$_skip:"
 	await_none list_new_errors 10 "health has new errors:"
 }

@@ -22,7 +22,7 @@ SURVEY_AGAIN=108 # a status of `cluster drain`
 read_unit() {
 	systemctl show -p RequiredBy,RequisiteOf,BoundBy,ConsistsOf \
 	    -p ActiveState,ControlGroup,KillMode,MainPID,FragmentPath \
-	    -p InvocationID,NRestarts,TriggeredBy,Job,Slice,SubState,Type,Restart \
+	    -p InvocationID,NRestarts,TriggeredBy,Job,Slice,SubState,Type,Restart,TimeoutStartUSec \
 	    -- "$1" >"$tmp/unit" || die "systemd does not answer about $1"
 }
 
