@@ -356,37 +356,38 @@ is_unfence_needed(const struct conf_device *d, enum fence_proof proof)
 	return proof == FENCE_FABRIC || conf_agent_reserves(d);
 }
 
+/* Only a new cause gets an event, so that an outage displaces no history. */
 static void
 try_later(struct unfence *u, const char *text, struct bus *bus)
 {
 	uint64_t pause = AGAIN_US * MIN(1u << MIN(u->failed, 5u), AGAIN_MAX);
+	const char *why = text[0] != '\0' ? text : "its agent failed";
 
 	u->failed++;
 	u->checked = 0;
 	u->at = bus->now + pause;
-	(void)snprintf(u->why, sizeof(u->why), "%s",
-	    text[0] != '\0' ? text : "its agent failed");
+	if (strncmp(u->why, why, sizeof(u->why) - 1) == 0)
+		return;
+	strlcpy(u->why, why, sizeof(u->why));
 	if (u->adding) {
 		bus_event(bus, EVK_FENCE, EVL_WARN,
 		    "fence: this node cannot mount an added volume, because its "
-		    "key is not registered: %s; next attempt in %u s",
-		    u->why, (unsigned)(pause / 1000000));
+		    "key is not registered: %s; the node keeps trying",
+		    u->why);
 		return;
 	}
 	if (rechecks(u)) {
 		bus_event(bus, EVK_FENCE, EVL_WARN,
 		    "fence: volumes wait, because device %s cannot tell whether "
-		    "this node still has its key: %s; next attempt in %u s",
-		    u->conf->devices[u->recheck].name, u->why,
-		    (unsigned)(pause / 1000000));
+		    "this node still has its key: %s; the node keeps trying",
+		    u->conf->devices[u->recheck].name, u->why);
 		return;
 	}
 	bus_event(bus, EVK_FENCE, EVL_WARN,
 	    "fence: this node may not write to the shared disks yet, because "
 	    "device %s failed to unfence it: %s; no volume is mounted here "
-	    "before it does; next attempt in %u s",
-	    u->conf->devices[u->device].name, u->why,
-	    (unsigned)(pause / 1000000));
+	    "before it does; the node keeps trying",
+	    u->conf->devices[u->device].name, u->why);
 }
 
 /* unfence.6 */

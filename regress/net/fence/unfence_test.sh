@@ -30,7 +30,7 @@ agent() {
 		echo '<action name="on" automatic="1" on_target="1"/><action name="off"/>'
 		echo '<action name="status"/></actions></resource-agent>' ;;
 	on)
-		[ ! -e ../broken ] || { echo "Failed: the disk does not answer"; exit 1; }
+		[ ! -e ../broken ] || { echo "Failed: the disk does not answer\$(cat ../broken)"; exit 1; }
 		echo \$key >>../asked; touch \$key ;;
 	off) rm -f \$key ;;
 	status) [ -e \$key ] || exit 2 ;;
@@ -100,7 +100,8 @@ comes_back_body() {
 	echo $! >pidworks
 	# After one more failed attempt the program still waits.
 	line=$(($(wc -l <log2) + 1))
-	seen 2 "device disk failed to unfence it" $line
+	echo ' again' >broken
+	seen 2 "device disk failed to unfence it: .* answer again" $line
 	! in_space 2 || atf_fail "a lockspace began without the right to write"
 	[ ! -e disk/a2 ] || atf_fail "it was let in although that failed"
 

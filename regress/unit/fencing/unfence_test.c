@@ -232,6 +232,35 @@ ATF_TC_BODY(until_it_works, tc)
 	drop(u);
 }
 
+/* The last cause is too long to be stored whole. */
+ATF_TC_WITHOUT_HEAD(one_event);
+ATF_TC_BODY(one_event, tc)
+{
+	static const char *const agents[] = { "fence_scsi" };
+	char longest[400] = "";
+	const char *const causes[] = { "no disk", "", "no disk", longest };
+	struct unfence *u = make(agents, 1);
+	struct note *note;
+
+	memset(longest, 'x', sizeof(longest) - 1);
+	notify(u, NOTE_VIEW, 1, true);
+	notify(u, NOTE_SYNCED, 1, true);
+	for (unsigned i = 0; i < 5 * NITEMS(causes); i++) {
+		unsigned events = 0;
+
+		unfence_finished(u, asked(0), false, FENCE_FABRIC,
+		    causes[i / 5], &bus);
+		while ((note = bus_take(&bus)) != NULL) {
+			events += note->type == NOTE_EVENT;
+			free(note);
+		}
+		ATF_CHECK_EQ(i % 5 == 0, events);
+		bus.now = unfence_deadline(u);
+		unfence_timer(u, &bus);
+	}
+	drop(u);
+}
+
 ATF_TC_WITHOUT_HEAD(power_does_not_block);
 ATF_TC_BODY(power_does_not_block, tc)
 {
@@ -366,6 +395,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, after_joining);
 	ATF_TP_ADD_TC(tp, after_the_fence);
 	ATF_TP_ADD_TC(tp, until_it_works);
+	ATF_TP_ADD_TC(tp, one_event);
 	ATF_TP_ADD_TC(tp, power_does_not_block);
 	ATF_TP_ADD_TC(tp, no_node_cut_off);
 	ATF_TP_ADD_TC(tp, late_user);
