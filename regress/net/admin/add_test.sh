@@ -16,6 +16,7 @@ isolate_case "$@"
 # shellcheck source=/dev/null
 . "$SRC/regress/rig/net/hosts.sh"
 CONF=/etc/cluster/cluster.yaml
+DD=$(command -v gnudd || echo dd) # that of uutils cannot read with iflag=direct
 SWITCH='quorum: {two_node: true}
 fencing:
   devices:
@@ -102,7 +103,7 @@ proofs_body() {
 	said 'nodes.gamma.id: .none. -> 3.*Warning on gamma: W12'
 	must alpha "sed -i 's/11s/10s/; /^alerts/d' $CONF"
 
-	must alpha "gfs freeze /srv/data -- dd if=/run/disk of=$W/copy.img bs=1M iflag=direct conv=sparse status=none"
+	must alpha "gfs freeze /srv/data -- $DD if=/run/disk of=$W/copy.img bs=1M iflag=direct conv=sparse status=none"
 	new_disk copy 128M
 	must gamma "ln -sf $(cat copy.loop) /run/disk"
 	eventually 60 inside alpha '! clustershell health | grep FS_FROZEN' || atf_fail "still frozen"
@@ -174,7 +175,7 @@ unfit_body() {
 	# This host's cache keeps the block that it has read first.
 	echo "[ \$2 != peek ] || [ -e cached ] || { : >cached; exit; }
 	    [ \$2 != scribble ] || [ ! -e cached ] || {
-		dd if=$(cat data.loop) of=other.img bs=1M iflag=direct conv=notrunc,fsync status=none
+		$DD if=$(cat data.loop) of=other.img bs=1M iflag=direct conv=notrunc,fsync status=none
 		nsenter -t $(cat gamma.pid) -m ln -sf $(cat other.loop) /run/disk; }" >hook
 	refuses 'a cache hides writes' gamma
 	atf_check -o inline:'2\n' grep -c 'gamma peek' steps.log
@@ -261,7 +262,7 @@ quorum_disk_body() {
 	must alpha 'mkfs.gfs -q spare'
 	has_spare_vote
 	# No change of the view has come after this copy.
-	atf_check dd if="$(cat quorum.loop)" of=copy.img bs=1M iflag=direct status=none
+	atf_check "$DD" if="$(cat quorum.loop)" of=copy.img bs=1M iflag=direct status=none
 	new_disk copy 2M
 	must gamma "ln -sf $(cat copy.loop) /run/quorum"
 	ends 1 'were compared: spare.*copy of the quorum disk.*without a vote' add_on alpha --yes gamma
