@@ -263,7 +263,20 @@ installed_body() {
 	    "$SRC/regress/gfs"
 }
 
+# libpcap 1.11 marks these results.
+atf_test_case marked_results
+marked_results_body() {
+	echo '#include <pcap.h>' >marks.h
+	for name in snaplen timeout buffer_size; do
+		echo "int pcap_set_$name(pcap_t *, int) __attribute__((warn_unused_result));"
+	done | sed '1i #pragma GCC system_header' >>marks.h
+	build WERROR=1 CPPFLAGS="-include $PWD/marks.h" "$PWD/o/clusterd/capture/source.o" ||
+	    atf_fail "$(said)"
+	has out 'Werror.*marks\.h|marks\.h.*Werror'
+}
+
 atf_init_test_cases() {
+	atf_add_test_case marked_results
 	for c in managers unavailable by_hand libraries warnings fortify flags \
 	    reproducible dist version installed; do
 		atf_add_test_case $c

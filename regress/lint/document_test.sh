@@ -124,6 +124,17 @@ fsck_warning_body() {
 	atf_check grep -q 'run_fsck=no.*synced files' introduction
 }
 
+# NetworkManager's bridges have STP.  In Enterprise Linux, mount_t is unconfined, and
+# the databases have no boolean for FUSE.
+atf_test_case other_systems
+other_systems_body() {
+	tr '\n' ' ' <$SRC/man/clusterd-admin.7 >guide
+	for text in 'without STP' 'bridge.stp no' 'confined database needs a volume of its own'; do
+		atf_check grep -qF "$text" guide
+	done
+	atf_check -s exit:1 grep -qw mount_t guide
+}
+
 atf_test_case systemd
 systemd_head() { atf_set require.progs systemd-analyze; }
 systemd_body() {
@@ -182,5 +193,6 @@ atf_init_test_cases() {
 	atf_add_test_case release_order
 	atf_add_test_case version_limits
 	atf_add_test_case fsck_warning
+	atf_add_test_case other_systems
 	atf_add_test_case systemd
 }

@@ -115,6 +115,36 @@ twins_body() {
 }
 twins_cleanup() { clear_away; }
 
+# The daemons run the mock too, because they look for their driver beside themselves.
+atf_test_case added_twins cleanup
+added_twins_head() { needs; }
+added_twins_body() {
+	hosts alpha beta
+	mock clusterd-reserve '[ $# != 0 ] || cat >/dev/null'
+	cp "$O/sbin/clusterd" bin && ln -s "$O/sbin/mount.gfs" bin || atf_fail "no daemon"
+	mkdir conf
+	(umask 077 && head -c 32 /dev/urandom | tee conf/key >conf/reload.secret)
+	cat >conf/cluster.yaml <<-EOF
+	cluster: demo
+	nodes:
+	  alpha: {id: 1, links: [10.0.0.1]}
+	fencing:
+	  devices: {disk: {driver: reservation, targets: {alpha: {}}}}
+	  levels: {alpha: [[disk]]}
+	filesystems:
+	  data: {device: /run/disk, mount: /srv/data, auto: true}
+	EOF
+	must alpha "cp -a $W/conf /etc/cluster && mkfs.gfs -q data && clusterd && clustershell wait fs data 120"
+	new_path sda 1 naa.1
+	new_path sdb 2 naa.1
+	imitate sda alpha beta
+	mock_logins 1000000 1000000
+	ends 1 'beta: /run/disk is also /dev/sdb.*set up multipath.*Nothing was changed' add_on alpha --yes beta
+	echo naa.10 >sys/block/sdb/device/wwid
+	ends 107 'The plan' add_on alpha beta </dev/null
+}
+added_twins_cleanup() { clear_away; }
+
 # run_step NAME ARGUMENT...
 run_step() {
 	printf '%s\n' run "$@" end |
@@ -142,5 +172,6 @@ uutils_cleanup() { clear_away; }
 atf_init_test_cases() {
 	atf_add_test_case maps
 	atf_add_test_case twins
+	atf_add_test_case added_twins
 	atf_add_test_case uutils
 }
