@@ -2,18 +2,19 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # The guest of counter.s, which also counts in the NV index 0x01000001 of a TPM 2.0
-# of the model tpm-tis.  The second sector of its disk has four more counters:
+# of the model tpm-tis.  The second sector of its disk has five more counters:
 #   stored  the last value that the TPM has confirmed
 #   keys    boots at which the TPM lacked the index; more than 1 means new keys
 #   lost    the sum of the writes that the TPM has lacked at a boot
 #   errors  failed commands, and reads of another value than the last one
+#   found   the TPM's value at the last boot
 # The guest only reads its TPM while the third byte of the third sector is not 0.
 # It needs <domain type='qemu'>, which checks no segment limits.
 
 	.code16
 	ticks = 0x8000; boots = 0x8004; shutdowns = 0x8008; stale = 0x800c
 	stored = 0x8010; keys = 0x8014; lost = 0x8018; errors = 0x801c
-	request = 0x8200; idle = 0x8202
+	found = 0x8020; request = 0x8200; idle = 0x8202
 	reply = 0x8400; result = reply + 6; value = reply + 16
 	PM_STATUS = 0x600; PM_ENABLE = 0x602; PM_CONTROL = 0x604
 	POWER_BUTTON = 0x100; POWER_OFF = 0x2000
@@ -38,7 +39,8 @@ start:	xor	%ax, %ax
 	mov	$ORIGIN + nv_define - start, %bx
 	call	send
 	xor	%ebp, %ebp
-1:	mov	stored, %eax
+1:	mov	%ebp, found
+	mov	stored, %eax
 	sub	%ebp, %eax
 	jbe	again
 	add	%eax, lost
