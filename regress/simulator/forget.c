@@ -17,6 +17,7 @@
  */
 
 #include "reserve.h"
+#include "stagger.h"
 
 enum step {
 	FG_LOSE = FORGET_STEPS,
@@ -216,7 +217,9 @@ run_job(struct sim *s, const struct sim_event *job)
 
 	if (!is_running(s, job))
 		return;
-	if (chance(s, 2))
+	/* FENCE_SETTLE opens no disk. */
+	if (chance(s, 2) ||
+	    (job->link != FENCE_SETTLE && stagger_lacks_array(s, job->node)))
 		plug = PLUG_UNKNOWN;
 	else if (job->link == FENCE_CHECK)
 		plug = !r->held ? PLUG_UNSAFE : u->key ? PLUG_ON : PLUG_CUT;

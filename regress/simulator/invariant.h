@@ -80,6 +80,8 @@ enum invariant {
 	INV_SPARED,		/* ... no node that had finished is fenced */
 	INV_ADVICE,		/* a next step is safe to follow */
 	INV_LATE_PORT,		/* an outage costs as planned; stagger.c */
+	INV_OUTAGE,		/* ... also one of an array, a host or power */
+	INV_PAUSE,		/* ... and guests pause as planned */
 	INV_MAX
 };
 

@@ -40,6 +40,7 @@
 #include "core/node/node_internal.h"
 #include "config/conf_reservation.h"
 #include "reserve.h"
+#include "stagger.h"
 
 enum step {
 	RS_DONE = 0, /* an agent has finished */
@@ -59,7 +60,8 @@ between(struct sim *s, uint64_t lo, uint64_t hi)
 static bool
 chance(struct sim *s, unsigned percent)
 {
-	return !s->calm && rng_below(&s->reserve->rng, 100) < percent;
+	return !s->calm && !stagger_is_timed(s) &&
+	    rng_below(&s->reserve->rng, 100) < percent;
 }
 
 static struct sim_event *
@@ -476,6 +478,7 @@ reserve_asked(struct sim *s, unsigned i, const struct action *act)
 	e->other = (unsigned)node_index(s, act->node);
 	e->life = s->nodes[i].life;
 	e->req = act->req;
+	e->gen = s->now + act->timeout_us;
 	e->ok = len <= act->timeout_us && !chance(s, 10);
 	e->link = act->type == ACT_FENCE_START ? FENCE_OFF :
 	    act->type == ACT_UNFENCE	       ? FENCE_UNFENCE :
@@ -502,7 +505,7 @@ reserve_cancel(struct sim *s, unsigned i, uint32_t req)
 		    e->node != i || e->req != req || e->link != FENCE_OFF ||
 		    e->life != s->nodes[i].life)
 			continue;
-		if (e->ok && chance(s, 50))
+		if (e->ok && !stagger_lacks_array(s, i) && chance(s, 50))
 			(void)off(s, i, e->other, &ignored);
 		e->what = RS_NOTHING;
 		s->fences--;
@@ -603,6 +606,21 @@ register_any(struct sim *s)
 		operator_orders(s, i, "fence-test", "");
 }
 
+/* Without the array, a job waits until its deadline, and then fails. */
+static void
+await_array(struct sim *s, const struct sim_event *job)
+{
+	struct sim_event *e = plan(s, RS_DONE, 100 * MS);
+
+	e->node = job->node;
+	e->other = job->other;
+	e->link = job->link;
+	e->life = job->life;
+	e->req = job->req;
+	e->gen = job->gen;
+	e->ok = job->ok && e->at < job->gen;
+}
+
 void
 reserve_event(struct sim *s, const struct sim_event *e)
 {
@@ -620,7 +638,10 @@ reserve_event(struct sim *s, const struct sim_event *e)
 	}
 	switch ((enum step)e->what) {
 	case RS_DONE:
-		done(s, e);
+		if (e->ok && stagger_lacks_array(s, e->node))
+			await_array(s, e);
+		else
+			done(s, e);
 		break;
 	case RS_NOTHING:
 		break;

@@ -101,7 +101,7 @@ sim-soak-sick: $(O)/regress/sim
 		    -c $$((($(SEEDS) * $${p%% *} + 9) / 10)) || status=1; \
 	done; exit $$status
 
-# sim-soak-stagger: the ports of a switch return one by one; also with watchdogs,
+# sim-soak-stagger: outages with returns in any order; also with watchdogs,
 # other versions and five nodes.  Each set of options begins with its tenths of SEEDS.
 .PHONY: sim-soak-stagger
 sim-soak-stagger: $(O)/regress/sim

@@ -12,10 +12,10 @@ SIM=$O/regress/sim
 remaining=
 
 # seeds FIRST COUNT OPTION...: these runs pass.  A case runs the first fifth of
-# them, and the cases remaining_seeds_N run the others.
+# them, and the cases remaining_seeds_N run as many as the rest, from TEST_SEED on.
 seeds() {
 	first=$1 count=$((($2 + 4) / 5))
-	[ -z "$remaining" ] || first=$(($1 + count)) count=$(($2 - count))
+	[ -z "$remaining" ] || first=$((${TEST_SEED:-0} + $1 + count)) count=$(($2 - count))
 	shift 2
 	atf_check -o match:"^$count seeds passed, 0 failed" \
 	    $SIM "$@" -s $first -c $count -j 2
@@ -241,11 +241,11 @@ stops_body() {
 	atf_check -o ignore grep 'leaves, because the cluster has stopped' out
 }
 
-# The only switch reboots, and its ports return one by one.
+# Outages, after which ports, hosts and the array return one by one.
 atf_test_case late_ports
 late_ports_body() {
-	seeds 1 20 -W stagger
-	seeds 1 10 -W stagger,watchdog
+	seeds 1 140 -W stagger
+	seeds 1 35 -W stagger,watchdog
 }
 
 # Machines that hang, or have no quorum, are reset by their watchdogs.

@@ -12,6 +12,8 @@
  * moment of the reset; a parent is killed, and the kernel feeds once more.
  * After an engine exits its programs run on for a while, or hang for longer
  * than the other nodes wait, and sometimes a mount's pending write lands later.
+ * A successor that is admitted has no such write: the parent starts no engine
+ * after a failed one (writes.4), and the admission of a node relies on that.
  *
  * INV_RESET  Once any node counts an incarnation as reset, none of its programs
  *            is in a lockspace, and none of its writes lands.
@@ -27,8 +29,9 @@ enum step {
 	DS_CHECK = 0,
 	DS_FEED,
 	DS_RESET,
-	DS_OVER, /* an incarnation has fully stopped */
-	DS_LANDS /* its pending write lands */
+	DS_OVER,  /* an incarnation has fully stopped */
+	DS_LANDS, /* its pending write lands */
+	DS_NOTHING
 };
 
 struct watchdog {
@@ -39,6 +42,7 @@ struct watchdog {
 	uint64_t check_gen; /* generation of the next check or feed */
 	uint64_t fed;	    /* generation of the timer */
 	uint64_t reset_inc; /* newest incarnation counted as reset */
+	uint64_t admitted;  /* newest incarnation in a primary view */
 	struct wdrule feed;
 };
 
@@ -157,6 +161,22 @@ write_lands(struct sim *s, const struct sim_event *e)
 		    "n%u counts as reset by its watchdog, and a write of it "
 		    "comes",
 		    s->nodes[e->node].id);
+}
+
+/* A write that is already counted as over must still come to light. */
+static void
+admit_successor(struct sim *s, unsigned i)
+{
+	struct watchdog *m = &s->watchdogs->m[i];
+
+	m->admitted = s->nodes[i].inc;
+	for (unsigned k = 0; k < s->heap.n; k++) {
+		struct sim_event *e = s->heap.v[k].e;
+
+		if (e->type == SE_WATCHDOG && e->what == DS_LANDS &&
+		    e->node == i && e->gen > m->reset_inc)
+			e->what = DS_NOTHING;
+	}
 }
 
 /* The machine. */
@@ -323,6 +343,8 @@ watchdogs_stepped(struct sim *s, unsigned i)
 
 	if (s->watchdogs == NULL)
 		return;
+	if (n->view.primary && s->watchdogs->m[i].admitted != n->inc)
+		admit_successor(s, i);
 	known = &s->watchdogs->m[i].feed.words;
 	if (n->build->keepalives(n->core, &w)) {
 		w.lease = true_time(s, i, w.lease);
@@ -383,6 +405,8 @@ watchdogs_event(struct sim *s, const struct sim_event *e)
 		break;
 	case DS_LANDS:
 		write_lands(s, e);
+		break;
+	case DS_NOTHING:
 		break;
 	}
 }

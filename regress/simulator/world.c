@@ -124,7 +124,7 @@ static const struct {
 	[WORLD_FORGET] = { "forget", false },
 	/* With "driver" and "storage": the programs are guests (guests.c). */
 	[WORLD_GUESTS] = { "guests", false },
-	/* The only switch reboots; its ports return one by one (stagger.c). */
+	/* Outages, after which things return one by one (stagger.c). */
 	[WORLD_STAGGER] = { "stagger", false },
 };
 
