@@ -377,8 +377,11 @@ print_plan() {
 	    item "Warning W107: $disk can be another disk after a boot, and that node then mounts nothing.  Give the disk a lasting link with a rule of udev, and name that link."
 	plan_failover
 	plan_outage
+	say "When only the array fails:"
+	item "Guests and services wait, and go on when it returns, if the disk queues their requests."
 	say "After a power failure of all hosts:"
-	item "Services do not wait for a host that boots late, and do not move back, so one host can get all guests.  Move them with \"service NAME move NODE\"."
+	item "The cluster waits for all hosts.  Each service then starts on the first host of its \"nodes\", if the hosts' disks return within 15 s of each other."
+	item "Otherwise one host can get all guests, and they do not move back.  Type \"service NAME move NODE\"."
 	say "An operator is needed:"
 	if [ "$frees" = nothing ]; then
 		item "After each failure of a node, because nothing fences it.  Its files stay blocked until you switch it off and type \"fence confirm NODE\"."
@@ -387,7 +390,7 @@ print_plan() {
 	fi
 	[ -n "$unreserved" ] ||
 	    item "If a host is fenced while its writes wait, as when its only cable is pulled.  clusterd can then stop there, and that host needs a reboot."
-	item "If one host loses all paths to the disk, and keeps its links.  Its guests and services hang, and do not fail over until you type \"fence NODE\" on another node.  The mount option disk_timeout limits that wait."
+	item "If one host loses all paths to the disk, and keeps its links.  Its guests and services hang, and do not fail over until you type \"fence NODE\" on another node.  That counts as a failure of the node.  The mount option disk_timeout limits that wait."
 	[ -z "$pair" ] || [ -z "$unreserved" ] ||
 	    item "Whenever one host is down, because the other has no quorum.  Use --witness or --quorum-disk to avoid that."
 	item "If a host stays off after all were off, because the others cannot know whether it runs alone (wait_for_all).  Type \"quorum unblock\"."

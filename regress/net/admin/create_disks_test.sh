@@ -81,7 +81,6 @@ maps_body() {
 	mock_maps on
 	mock_logins 1000000 1000000
 	ends 107 'only cable is pulled.*needs a reboot.*loses all paths.*fence NODE.*disk_timeout' plan
-	said 'power failure of all hosts: - Services do not wait for a host that boots late'
 	unsaid 'FS_NO_QUEUE|iSCSI login'
 
 	mock_maps '12 chk'

@@ -3,10 +3,10 @@
 
 /*
  * Proves the table "Outages" of clusterd-setup(8) for guests and units, with
- * random delays in virtual time; return_test has the power cut.  The simulator's
- * world "stagger" proves which nodes keep their quorum and their keys, and this
- * test assumes that.  Each host is preferred by one guest, and by one unit with
- * an address.  ROUNDS in the environment sets the number of rounds of a cell.
+ * random delays in virtual time; return_test has the power cut.  The world
+ * "stagger" proves which nodes keep their quorum and their keys, and this test
+ * assumes that.  Each host is preferred by one guest, and by one unit with an
+ * address.  ROUNDS in the environment sets the number of rounds of a cell.
  */
 
 #include <sys/wait.h>

@@ -140,7 +140,8 @@ find_quorum_time(const struct cell *c, const uint64_t *boots)
 }
 
 /*
- * The plan promises the preferred host, if that is a member at the first mount.
+ * The plan promises the preferred host, since the cluster waits for all hosts.
+ * Without wait_for_all, that host must be a member at the first mount.
  * The services are sorted by their names.
  */
 static enum result
@@ -154,6 +155,7 @@ judge_places(const struct cell *c, const uint64_t *boots, uint64_t first)
 		REQUIRE(host != NOWHERE);
 		if (host == preferred)
 			continue;
+		REQUIRE(c->quorum < c->hosts);
 		REQUIRE(boots[preferred] + START_US > first);
 		result = count_on(host) == 2 * c->hosts ? RESULT_CROWDED :
 							  RESULT_DISPLACED;
@@ -227,26 +229,27 @@ try_cell(struct cell c)
 }
 
 static void
-try_cluster(unsigned hosts, unsigned quorum)
+try_cluster(unsigned hosts)
 {
-	try_cell((struct cell){ hosts, quorum, 0 });
-	try_cell((struct cell){ hosts, quorum, 2 * MINUTE });
+	try_cell((struct cell){ hosts, hosts, 0 });
+	try_cell((struct cell){ hosts, hosts, 2 * MINUTE });
 }
 
 CASE(three_nodes)
 {
-	try_cluster(3, 2);
+	try_cluster(3);
 }
 
+/* With a witness or a quorum disk too, the first quorum needs both hosts. */
 CASE(pair)
 {
-	try_cluster(2, 2);
+	try_cluster(2);
 }
 
-/* With a witness or a quorum disk, one host has quorum. */
-CASE(third_vote)
+CASE(without_wait_for_all)
 {
-	try_cluster(2, 1);
+	try_cell((struct cell){ 3, 2, 2 * MINUTE });
+	try_cell((struct cell){ 2, 1, 2 * MINUTE });
 }
 
 /* The array is five minutes late, and beta mounts first. */
@@ -327,7 +330,7 @@ ATF_TP_ADD_TCS(tp)
 {
 	ATF_TP_ADD_TC(tp, three_nodes);
 	ATF_TP_ADD_TC(tp, pair);
-	ATF_TP_ADD_TC(tp, third_vote);
+	ATF_TP_ADD_TC(tp, without_wait_for_all);
 	ATF_TP_ADD_TC(tp, late_array);
 	ATF_TP_ADD_TC(tp, failed_mount);
 	ATF_TP_ADD_TC(tp, mounted_by_hand);
