@@ -357,7 +357,7 @@ struct row {
 
 /*
  * Gives these interfaces as the answer to a request, and judges the first.
- * Each one that is up has the name of a guest's port, whatever its type.
+ * Each one that is up has the name of a guest's port, unless it is a veth.
  */
 static bool
 judge_rows(const struct row *rows)
@@ -393,7 +393,8 @@ judge_rows(const struct row *rows)
 		m.master_index = r->master;
 		m.link_index = r->link;
 		m.operstate[0] = r->dormant ? IF_OPER_DORMANT : IF_OPER_UNKNOWN;
-		strlcpy(m.interface, r->up ? "vnet0" : "tap0",
+		strlcpy(m.interface,
+		    r->up && strcmp(r->kind, "veth") != 0 ? "vnet0" : "other",
 		    sizeof(m.interface));
 		strlcpy(m.name, r->kind, sizeof(m.name));
 		ATF_REQUIRE(write(ends[1], &m, sizeof(m)) == sizeof(m));
@@ -413,11 +414,16 @@ ATF_TC_BODY(layers, tc)
 {
 	static const struct row guests_only[] = {
 		{ "bridge", 0, 0, true, false }, { "tun", 1, 0, false, false },
+		{ "tun", 1, 0, true, false }, { 0 }
+	};
+	static const struct row soft_uplink[] = {
+		{ "bridge", 0, 0, true, false }, { "", 1, 0, false, false },
 		{ "veth", 1, 0, true, false }, { 0 }
 	};
 	static const struct row awaits_login[] = { { "", 0, 0, true, true },
 		{ 0 } };
 
+	ATF_CHECK(judge_rows(soft_uplink));
 	ATF_CHECK(judge_rows(guests_only) && !judge_rows(awaits_login));
 	for (unsigned cables = 0; cables < 4; cables++) {
 		const bool a = (cables & 1) != 0, b = (cables & 2) != 0;
