@@ -15,16 +15,6 @@
 #define QUEUE_MAX 65536
 #define BEAT_US	  (SERVICE_PROOF_US / 3)
 
-struct runner runner;
-
-bool
-runner_is_due(uint64_t at)
-{
-	if (at > runner.now)
-		runner.wake_at = MIN(runner.wake_at, at);
-	return at <= runner.now;
-}
-
 static struct service *
 find_service(const char *name)
 {
@@ -32,38 +22,6 @@ find_service(const char *name)
 	const struct conf_service *entry = conf_service_byname(c, name);
 
 	return entry == NULL ? NULL : &runner.services[entry - c->services];
-}
-
-struct service_report *
-runner_find_report(const struct service *s, uint32_t node)
-{
-	int i = conf_node_index(runner.args.conf, (uint16_t)node);
-
-	return i == -1 ? NULL :
-			 &runner.services[s - runner.services].reports[i];
-}
-
-const struct service_member *
-runner_list_members(const struct service *s,
-    struct service_member members[CONF_NODES_MAX])
-{
-	const struct service_member *self = NULL;
-	const struct service_report *report;
-
-	for (unsigned i = 0; i < runner.view.nmembers; i++) {
-		const struct cl_member *m = &runner.view.members[i];
-
-		members[i] = (struct service_member){ .node = (uint16_t)m->node,
-			.incarnation = m->incarnation };
-		report = runner_find_report(s, m->node);
-		if (m->node == runner.args.self) {
-			self = &members[i];
-			report = &s->report;
-		}
-		if (report != NULL)
-			members[i].report = *report;
-	}
-	return self;
 }
 
 /* --- keys -------------------------------------------------------------- */
@@ -214,15 +172,6 @@ on_view(void *arg, const struct cl_view *v)
 }
 
 /* --- the loop ---------------------------------------------------------- */
-
-bool
-runner_has_obsolete(void)
-{
-	for (unsigned i = runner.args.conf->nservices; i < runner.n; i++)
-		if (runner.services[i].state != SERVICE_IDLE)
-			return true;
-	return false;
-}
 
 /* The guards of an earlier entry stay until it is released. */
 static void

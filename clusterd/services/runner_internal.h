@@ -304,18 +304,6 @@ struct runner {
 
 extern struct runner runner;
 
-/* runner.c */
-/* If the time has not come, the runner wakes up for it. */
-bool	 runner_is_due(uint64_t at);
-/* The members with their reports; returns this node's, or NULL. */
-const struct service_member *runner_list_members(const struct service *,
-	    struct service_member[CONF_NODES_MAX]);
-/* The last report in the keys, also of a lost node; NULL for an unknown one. */
-struct service_report *runner_find_report(const struct service *,
-	    uint32_t node);
-/* Does a held file without an entry await its release? */
-bool	 runner_has_obsolete(void);
-
 /* runner_check.c */
 void	 check_start(struct service *);
 /* Sets check.sickness after too many failures. */
@@ -421,6 +409,18 @@ const char *service_check(const struct service *);
 void	 service_advance(struct service *);
 void	 service_resume(struct service *);
 void	 service_load_wish(struct service *);
+
+/* runner_state.c */
+/* If the time has not come, the runner wakes up for it. */
+bool	 runner_is_due(uint64_t at);
+/* The members with their reports; returns this node's, or NULL. */
+const struct service_member *runner_list_members(const struct service *,
+	    struct service_member[CONF_NODES_MAX]);
+/* The last report in the keys, also of a lost node; NULL for an unknown one. */
+struct service_report *runner_find_report(const struct service *,
+	    uint32_t node);
+/* Does a held file without an entry await its release? */
+bool	 runner_has_obsolete(void);
 /* Has a probe shown that nothing runs without the lock? */
 bool	 service_is_clean(const struct service *);
 

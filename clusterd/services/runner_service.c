@@ -385,13 +385,6 @@ start_task(struct service *s, enum task_kind kind, uint64_t pause_us)
 	task_start(&s->task, kind, s->entry);
 }
 
-bool
-service_is_clean(const struct service *s)
-{
-	return s->probed && s->probe.state != UNITS_UNKNOWN &&
-	    (s->held || s->report.state <= SERVICE_LOCKING);
-}
-
 static void
 note_probe(struct service *s, const struct units_probe *p)
 {
