@@ -7,43 +7,9 @@
  * answer, which the mount judges.
  */
 
-#include <fcntl.h>
-#include <stdalign.h>
-#include <unistd.h>
-
-#include "host/procfs.h"
 #include "runner_internal.h"
 
 #define SILENT_US UINT64_C(5000000) /* as for a mount */
-
-/* The entry may name a tag, or one path of a map; the mount has the device. */
-static int
-open_disk(const struct conf_fs *fs)
-{
-	struct procfs_volume v;
-	const bool found =
-	    procfs_find_volume(fs->mount, VOLUME_GFS | VOLUME_KERNEL, &v);
-
-	return open(found ? v.source : fs->device,
-	    O_RDONLY | O_DIRECT | O_CLOEXEC);
-}
-
-void
-disk_read_blocks(const struct conf_service *entry)
-{
-	static alignas(4096) char block[4096];
-
-	for (unsigned i = 0; i < entry->nvolumes; i++) {
-		const struct conf_fs *fs =
-		    conf_fs_byname(runner.args.conf, entry->volumes[i]);
-		const int fd = fs == NULL ? -1 : open_disk(fs);
-
-		if (fd == -1)
-			continue;
-		(void)!read(fd, block, sizeof(block));
-		close(fd);
-	}
-}
 
 static bool
 has_same_volumes(const struct conf_service *a, const struct conf_service *b)

@@ -312,8 +312,6 @@ void	 check_judge(struct service *, const struct task_result *);
 /* runner_disk.c */
 /* Sets disk.silent, also on the holder. */
 void	 disk_advance(struct service *, bool has_volumes);
-/* The work of TASK_DISK. */
-void	 disk_read_blocks(const struct conf_service *);
 
 /* runner_failover.c.  Both set guest.is_unsettled. */
 void	 failover_load(void);
@@ -337,8 +335,6 @@ bool	 load_take_turn(struct service *);
 uint64_t load_get_probe_pause(const struct service *);
 /* Call it before the services advance. */
 void	 load_advance(void);
-/* The work of TASK_SCAN; returns its bits. */
-uint64_t load_scan_units(void);
 
 /* runner_lock.c */
 /* Takes the next step towards the persistent lock, or away from it. */

@@ -80,22 +80,6 @@ relies_on_scan(const struct service *s)
 	    s->task_at > s->load.probed_at + PROBE_US && s->asked_at == 0;
 }
 
-uint64_t
-load_scan_units(void)
-{
-	uint64_t same = 0;
-
-	if (!units_list_active(runner.args.conf))
-		return 0;
-	for (unsigned i = 0; i < runner.args.conf->nservices; i++) {
-		const struct service *s = &runner.services[i];
-
-		if (s->held && units_are_unchanged(s->entry, &s->probe))
-			same |= UINT64_C(1) << i;
-	}
-	return same;
-}
-
 /* runner_load.2.  A scan that has no answer in its time has failed. */
 void
 load_advance(void)

@@ -4,10 +4,13 @@
 /* The runner's work that may block; runner_task.c runs it in a child. */
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdalign.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "host/procfs.h"
 #include "runner_internal.h"
 #include "service_program.h"
 
@@ -76,6 +79,52 @@ find_paused(void)
 			paused |= UINT64_C(1) << i;
 	}
 	return paused;
+}
+
+/* The entry may name a tag, or one path of a map; the mount has the device. */
+static int
+open_disk(const struct conf_fs *fs)
+{
+	struct procfs_volume v;
+	const bool found =
+	    procfs_find_volume(fs->mount, VOLUME_GFS | VOLUME_KERNEL, &v);
+
+	return open(found ? v.source : fs->device,
+	    O_RDONLY | O_DIRECT | O_CLOEXEC);
+}
+
+static void
+disk_read_blocks(const struct conf_service *entry)
+{
+	static alignas(4096) char block[4096];
+
+	for (unsigned i = 0; i < entry->nvolumes; i++) {
+		const struct conf_fs *fs =
+		    conf_fs_byname(runner.args.conf, entry->volumes[i]);
+		const int fd = fs == NULL ? -1 : open_disk(fs);
+
+		if (fd == -1)
+			continue;
+		(void)!read(fd, block, sizeof(block));
+		close(fd);
+	}
+}
+
+/* runner_load.2.  Returns a bit for each unchanged service. */
+static uint64_t
+load_scan_units(void)
+{
+	uint64_t same = 0;
+
+	if (!units_list_active(runner.args.conf))
+		return 0;
+	for (unsigned i = 0; i < runner.args.conf->nservices; i++) {
+		const struct service *s = &runner.services[i];
+
+		if (s->held && units_are_unchanged(s->entry, &s->probe))
+			same |= UINT64_C(1) << i;
+	}
+	return same;
 }
 
 static const struct service *
