@@ -72,30 +72,17 @@ failover_load(void)
 	store_settled(text);
 }
 
-/* fencing_cut.2 */
-static bool
-note_fence(void *is_incomplete, const struct cl_field *f, unsigned n)
-{
-	for (; n > 0; f++, n--)
-		if (strcmp(f->name, "state") == 0)
-			*(bool *)is_incomplete |= strcmp(f->str, "done") != 0;
-	return true;
-}
-
 /* runner_failover.1 */
 void
 failover_settle(struct service *s, const struct service_place *p)
 {
-	bool is_incomplete = false;
-
 	if (!s->guest.is_unsettled || !runner.view.quorate ||
 	    p->silent != NULL || runner_has_obsolete() ||
 	    !runner_is_due(s->guest.settle_at))
 		return;
 	s->guest.settle_at = runner.now + RUNNER_TICK_US;
 	runner.wake_at = runner.now;
-	if (cl_show(runner.cl, "fence", "", note_fence, &is_incomplete) != 0 ||
-	    is_incomplete)
+	if (lock_has_incomplete_fence())
 		return;
 	s->guest.is_unsettled = false;
 	store_settled("");

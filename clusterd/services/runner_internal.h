@@ -304,6 +304,23 @@ struct runner {
 
 extern struct runner runner;
 
+/* runner_ask.c */
+/* runner.4 */
+bool	 lock_bars_start(const struct conf_service *);
+/*
+ * The same, and also true while a volume makes its programs wait for a cause
+ * that a move would not cure.
+ */
+bool	 lock_is_blocked(const struct conf_service *);
+/* Unlike lock_bars_start(), it is false while a node only joins or leaves. */
+bool	 lock_awaits_fence(const struct conf_service *);
+/* These ask the daemon about the volumes, and are false without an answer. */
+bool	 lock_has_silent_mount(const struct conf_service *);
+bool	 lock_is_frozen(const struct conf_service *);
+/* These ask about all fences, and are true without an answer. */
+bool	 lock_has_pending_fence(void);
+bool	 lock_has_incomplete_fence(void);
+
 /* runner_check.c */
 void	 check_start(struct service *);
 /* Sets check.sickness after too many failures. */
@@ -344,18 +361,6 @@ void	 lock_drop(struct service *);
 bool	 lock_convert(struct service *, enum cl_mode);
 /* Joins and leaves the lockspaces, and adopts or purges their orphans. */
 void	 lock_tend_spaces(void);
-/* runner.4 */
-bool	 lock_bars_start(const struct conf_service *);
-/*
- * The same, and also true while a volume makes its programs wait for a cause
- * that a move would not cure.
- */
-bool	 lock_is_blocked(const struct conf_service *);
-/* Unlike lock_bars_start(), it is false while a node only joins or leaves. */
-bool	 lock_awaits_fence(const struct conf_service *);
-/* These ask the daemon about the volumes, and are false without an answer. */
-bool	 lock_has_silent_mount(const struct conf_service *);
-bool	 lock_is_frozen(const struct conf_service *);
 
 /* runner_move.c */
 /* Asserts the transition; it records nothing in the held file. */

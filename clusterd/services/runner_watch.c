@@ -20,29 +20,15 @@
 #define TROUBLE_US UINT64_C(5000000)
 #define RECORD_US  UINT64_C(3000000) /* until a record counts as unwritten */
 
-static bool
-note_fence(void *is_pending, const struct cl_field *f, unsigned n)
-{
-	for (; n > 0; f++, n--)
-		if (strcmp(f->name, "evidence") == 0 &&
-		    (f->type != CL_F_STR || f->str[0] == '\0'))
-			*(bool *)is_pending = true;
-	return true;
-}
-
 /* runner_watch.2.  With two_node, the lost peer may have fenced this node. */
 static bool
 may_resume(const struct service *s)
 {
-	bool is_pending = false;
-
 	return s->state == SERVICE_RUNNING && s->lock == LOCK_PERSISTENT &&
 	    !s->shares && !service_is_moving(&s->report) && runner.synced &&
 	    s->wish.verb != WISH_STOP && s->shared.serial == s->wish.serial &&
 	    s->unread[0] == '\0' && !s->disk.silent &&
-	    !lock_is_blocked(s->entry) &&
-	    cl_show(runner.cl, "fence", "", note_fence, &is_pending) == 0 &&
-	    !is_pending;
+	    !lock_is_blocked(s->entry) && !lock_has_pending_fence();
 }
 
 /* Without an answer of libvirt, the last result stands. */
