@@ -3,6 +3,7 @@
 
 /* The runner's questions to the daemon about freezes, fences and disks. */
 
+#include "libclusterd/cl_row.h"
 #include "runner_internal.h"
 
 struct question {
@@ -14,21 +15,14 @@ struct question {
 static bool
 note_lockspace(void *arg, const struct cl_field *f, unsigned n)
 {
+	const char *name = field_str(f, n, "lockspace");
 	struct question *q = arg;
-	bool matters = false, runs = false, waits = false;
 
-	for (; n > 0; f++, n--) {
-		if (strcmp(f->name, "waits_for") == 0)
-			waits = f->str[0] != '\0';
-		if (strcmp(f->name, "state") == 0)
-			runs = strcmp(f->str, "running") == 0;
-		if (strcmp(f->name, "lockspace") == 0)
-			matters = service_needs_space(q->entry, f->str) ||
-			    (q->with_volumes &&
-				conf_service_has_volume(q->entry, f->str));
+	if (service_needs_space(q->entry, name) ||
+	    (q->with_volumes && conf_service_has_volume(q->entry, name))) {
+		q->blocked |= strcmp(field_str(f, n, "state"), "running") != 0;
+		q->awaits_fence |= field_str(f, n, "waits_for")[0] != '\0';
 	}
-	q->blocked |= matters && !runs;
-	q->awaits_fence |= matters && waits;
 	return true;
 }
 
@@ -36,14 +30,10 @@ static bool
 note_mount(void *arg, const struct cl_field *f, unsigned n)
 {
 	struct question *q = arg;
-	bool matters = false, silent = false;
+	const bool matters =
+	    conf_service_has_volume(q->entry, field_str(f, n, "fs"));
+	const bool silent = field_num(f, n, "disk_silent_us") != 0;
 
-	for (; n > 0; f++, n--) {
-		if (strcmp(f->name, "disk_silent_us") == 0)
-			silent = f->type == CL_F_U64 && f->num != 0;
-		if (strcmp(f->name, "fs") == 0)
-			matters = conf_service_has_volume(q->entry, f->str);
-	}
 	q->blocked |= matters && silent;
 	return true;
 }
@@ -52,17 +42,11 @@ note_mount(void *arg, const struct cl_field *f, unsigned n)
 static bool
 note_trouble(void *arg, const struct cl_field *f, unsigned n)
 {
-	const char *fs = "", *kind = "", *cause = "";
+	const char *fs = field_str(f, n, "fs");
+	const char *kind = field_str(f, n, "kind");
+	const char *cause = field_str(f, n, "cause");
 	struct question *q = arg;
 
-	for (; n > 0; f++, n--) {
-		if (strcmp(f->name, "fs") == 0)
-			fs = f->str;
-		if (strcmp(f->name, "kind") == 0)
-			kind = f->str;
-		if (strcmp(f->name, "cause") == 0)
-			cause = f->str;
-	}
 	q->frozen |= conf_service_has_volume(q->entry, fs) &&
 	    strcmp(kind, "frozen") == 0;
 	q->blocked |= conf_service_has_volume(q->entry, fs) &&
@@ -136,10 +120,7 @@ lock_awaits_fence(const struct conf_service *entry)
 static bool
 note_evidence(void *is_pending, const struct cl_field *f, unsigned n)
 {
-	for (; n > 0; f++, n--)
-		if (strcmp(f->name, "evidence") == 0 &&
-		    (f->type != CL_F_STR || f->str[0] == '\0'))
-			*(bool *)is_pending = true;
+	*(bool *)is_pending |= field_str(f, n, "evidence")[0] == '\0';
 	return true;
 }
 
@@ -157,9 +138,7 @@ lock_has_pending_fence(void)
 static bool
 note_fence_state(void *is_incomplete, const struct cl_field *f, unsigned n)
 {
-	for (; n > 0; f++, n--)
-		if (strcmp(f->name, "state") == 0)
-			*(bool *)is_incomplete |= strcmp(f->str, "done") != 0;
+	*(bool *)is_incomplete |= strcmp(field_str(f, n, "state"), "done") != 0;
 	return true;
 }
 

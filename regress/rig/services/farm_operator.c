@@ -138,8 +138,8 @@ resume(void)
 void
 suffer_trouble(const char *fs, const char *kind, const char *cause, uint64_t us)
 {
-	static struct cl_field row[] = { { .name = "fs" }, { .name = "kind" },
-		{ .name = "cause" } };
+	static struct cl_field row[] = { { "fs", CL_F_STR, 0, "" },
+		{ "kind", CL_F_STR, 0, "" }, { "cause", CL_F_STR, 0, "" } };
 
 	(void)strlcpy(row[0].str, fs, sizeof(row[0].str));
 	(void)strlcpy(row[1].str, kind, sizeof(row[1].str));

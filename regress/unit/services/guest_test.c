@@ -28,8 +28,8 @@ static struct machine *const alpha = &farm.machines[ALPHA];
 static struct machine *const beta = &farm.machines[BETA];
 static struct guest *const web = &farm.guests[WEB];
 
-static const struct cl_field frozen[] = { { .name = "fs", .str = "data" },
-	{ .name = "kind", .str = "frozen" }, { .name = "cause" } };
+static const struct cl_field frozen[] = { { "fs", CL_F_STR, 0, "data" },
+	{ "kind", CL_F_STR, 0, "frozen" }, { .name = "cause" } };
 
 static unsigned boots_max = 2, copies_max = 1;
 static struct machine *isolated;
