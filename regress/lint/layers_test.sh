@@ -5,7 +5,8 @@
 # Proves that no directory of libgfs uses a symbol of a higher layer, apart from
 # those in upward-symbols.  floors.awk cannot see every such use, because
 # common/fs.h includes the headers of the modules whose state it embeds.
-# In fuse/ each file is a layer, in the order of libgfs(7).
+# In fuse/ each file is a layer, in the order of libgfs(7).  So is each file of
+# the service runner, in the order of clusterd(7).
 
 SRC=@SRC@
 O=@O@
@@ -83,6 +84,22 @@ list_shrinks_body() {
 	atf_check -o empty comm -13 found listed
 }
 
+atf_test_case runner
+runner_head() { atf_set descr "no file of the runner uses a later one"; }
+runner_body() {
+	layers() {
+		sed -n '/^.Sh THE RUNNER/,/^.El/s/^.It Pa \([a-z_]*\.c\) .*/\1/p' $SRC/man/clusterd.7
+	}
+	layers | sort >ordered
+	sources $SRC/clusterd/services . | grep -o 'runner.*' | sort >present
+	atf_check diff ordered present
+	symbols $SRC/clusterd/services $O/clusterd/services >table ||
+	    atf_fail "nm cannot read an object"
+	atf_check grep -q '^runner.c runner_main [^U]' table
+	upward <table >found
+	atf_check -o empty cat found
+}
+
 atf_test_case check_bites
 check_bites_head() { atf_set descr "upward uses of code and data are found"; }
 check_bites_body() {
@@ -107,5 +124,6 @@ check_bites_body() {
 atf_init_test_cases() {
 	atf_add_test_case no_new_use
 	atf_add_test_case list_shrinks
+	atf_add_test_case runner
 	atf_add_test_case check_bites
 }
