@@ -200,6 +200,29 @@ ATF_TC_BODY(failures, tc)
 	fx_free(&fx);
 }
 
+/* A value that an unlock has written is newer than the one before it. */
+ATF_TC_WITHOUT_HEAD(written_by_unlock);
+ATF_TC_BODY(written_by_unlock, tc)
+{
+	uint8_t b[DLM_LVB_MAX] = { 6 };
+
+	/* Each of two nodes is once the one that knows the newer value. */
+	for (unsigned reader = 2; reader <= 3; reader++) {
+		begin(1, 0);
+		write_value(5 - reader, 5);
+		fx_convert(&fx, rest[4], DLM_EX, 0, NULL);
+		fx_drain(&fx);
+		fx_unlock(&fx, rest[4], DLM_F_VALBLK, b);
+		fx_drain(&fx);
+		read_value(reader, 6, 0);
+		fx_kill(&fx, 1);
+		fx_fence(&fx);
+		fx_drain(&fx);
+		read_value(2, 6, DLM_SBF_VALNOTVALID);
+		fx_free(&fx);
+	}
+}
+
 /*
  * The master fails with the only current value, rejoins, and leaves cleanly
  * before recovery completes.  The incarnation that leaves was not the master.
@@ -535,6 +558,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, many_holders);
 	ATF_TP_ADD_TC(tp, writers);
 	ATF_TP_ADD_TC(tp, failures);
+	ATF_TP_ADD_TC(tp, written_by_unlock);
 	ATF_TP_ADD_TC(tp, failed_and_left);
 	ATF_TP_ADD_TC(tp, given_up);
 	ATF_TP_ADD_TC(tp, demoted);
