@@ -96,14 +96,22 @@ forget_check_fence(struct sim *s, unsigned i)
 		    s->nodes[i].id);
 }
 
-void
-forget_check_paths(struct sim *s, unsigned i)
+static void
+check_paths(struct sim *s, unsigned i, uint64_t users)
 {
 	for (unsigned k = 0; k < s->n; k++)
-		if (s->reserve->n[k].partial && reserve_sees_mount(s, i, k))
+		if (s->reserve->n[k].partial && reserve_sees_mount(s, i, k) &&
+		    (users >> k & 1) != 0)
 			sim_fail(s, INV_CUT_OFF,
 			    "n%u reserves, and n%u lacks its key on a path",
 			    s->nodes[i].id, s->nodes[k].id);
+}
+
+/* unfence.4 excepts a member that begins to work while the agent runs. */
+void
+forget_check_paths(struct sim *s, unsigned i)
+{
+	check_paths(s, i, s->reserve->n[i].users);
 }
 
 void
@@ -202,7 +210,7 @@ reserve_disk(struct sim *s, unsigned i)
 	for (unsigned k = 0; k < s->n; k++)
 		if (!r->n[k].key)
 			return PLUG_UNKNOWN;
-	forget_check_paths(s, i);
+	check_paths(s, i, UINT64_MAX); /* a repair has no exception */
 	sim_trace(s, "n%u reserves the disks after a repair", s->nodes[i].id);
 	r->held = true;
 	return PLUG_ON;
