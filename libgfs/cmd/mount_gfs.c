@@ -72,7 +72,7 @@ enum {
 	EX_FAIL = 32,
 	/* Between our processes. */
 	EX_DIRTY = 100, /* a journal must be replayed first */
-	EX_REFUSED	/* the array has refused the writes of that replay */
+	EX_REFUSED	/* the array or the guard has refused that replay */
 };
 enum {
 	IO_THREADS = 4,
@@ -460,7 +460,7 @@ confirm_unmount(const struct worker *w)
 }
 
 static int
-serve(struct worker *w)
+serve(struct worker *w, const char *warning)
 {
 	uint64_t next = w->clustered ? 0 : UINT64_MAX;
 	char why[512];
@@ -478,7 +478,7 @@ serve(struct worker *w)
 		held_enable(w->fs, w->clustered ? w->o->disk_us : 0);
 		hold_serves(w->hold, w->o->again, w->dev);
 		inspect_log_warnings(w->fs);
-		report(w, 0, "");
+		report(w, 0, warning);
 	} else
 		code = EX_FAIL;
 	if (w->host.env == NULL)
@@ -509,12 +509,14 @@ static int
 mount_volume(struct worker *w, char *why, size_t len)
 {
 	const struct mount_opts *o = w->o;
+	const char *socket = o->socket[0] != '\0' ? o->socket : NULL;
 	struct tool tool = { w->env, w->base };
 
 	if (o->spectator)
 		return mount_in_memory(w->env, w->gm, &w->fs, why, len);
-	return guard_mount(&tool, w->gm,
-	    o->socket[0] != '\0' ? o->socket : NULL, &w->fs, why, len);
+	if (o->replay)
+		return guard_replay(&tool, w->gm, socket, &w->fs, why, len);
+	return guard_mount(&tool, w->gm, socket, &w->fs, why, len);
 }
 
 static void
@@ -536,7 +538,7 @@ main_fiber(void *arg)
 			EX_FAIL,
 		    why);
 	if (!w->o->replay)
-		w->exitcode = serve(w);
+		w->exitcode = serve(w, w->o->spectator ? "" : why);
 	if (w->fs != NULL && w->host.env != NULL && !fuse_host_stop(&w->host))
 		_exit(EX_FAIL);
 	if (w->fs != NULL && gfs_unmount(w->fs) != 0) {
@@ -749,7 +751,7 @@ await_report(int fd, bool shared)
 		warnx("the mount process died");
 		return EX_FAIL;
 	}
-	if (msg[0] != 0 && msg[0] != EX_DIRTY)
+	if (msg[0] == 0 ? len > 1 : msg[0] != EX_DIRTY)
 		warnx("%s", msg + 1);
 	return msg[0];
 }

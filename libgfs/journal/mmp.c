@@ -214,9 +214,8 @@ mmp_foreign(struct log_header *heads, unsigned n, const char *table,
 	return NULL;
 }
 
-/* mmp.10; 0 if the mark names none. */
-static uint32_t
-find_writer(const struct log_mark *m)
+uint32_t
+mmp_find_writer(const struct log_mark *m)
 {
 	const uint32_t *end = m->machines + m->nmachines;
 
@@ -233,8 +232,8 @@ mmp_known_group(struct log_header *heads, unsigned n, const char *table,
 		return stored;
 	for (const struct log_header *h = heads; h < heads + n; h++)
 		if (in_use(h) && h->mark.group == foreign->mark.group &&
-		    (find_writer(&h->mark) == 0 ||
-			!is_member(arg, find_writer(&h->mark))))
+		    (mmp_find_writer(&h->mark) == 0 ||
+			!is_member(arg, mmp_find_writer(&h->mark))))
 			return stored;
 	return foreign->mark.group;
 }

@@ -26,6 +26,8 @@ int	 mmp_first(struct gfs *, char *why, size_t whylen);
  */
 const struct log_header *mmp_foreign(struct log_header *, unsigned n,
 	    const char *table, uint64_t stored);
+/* mmp.10: the machine that wrote the mark; 0 if the mark names none. */
+uint32_t mmp_find_writer(const struct log_mark *);
 /* mmp.10: the group of a member's crashed mount, or else stored. */
 uint64_t mmp_known_group(struct log_header *, unsigned n, const char *table,
 	    uint64_t stored, bool (*is_member)(void *, uint32_t), void *);

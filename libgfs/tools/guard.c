@@ -26,6 +26,12 @@
  *     superblock and the journals show a local volume.  It holds none of those
  *     lock spaces, because a copy must not keep the cluster from the original;
  *     see mmp.12.  It joins its own first, so that its node knows the members.
+ * guard.7  Under another lock table, an open journal may belong to an idle
+ *     mount of another cluster.  That is ruled out only if the journal has this
+ *     mount's table (mmp.1), or if a member wrote it and the members with its
+ *     table have proved a copy.  Otherwise a writable mount warns, and a
+ *     read-only one gets no replay on the device.  Nor does it get one if no
+ *     journal is open any more, because that cluster may mount again.
  */
 
 #include <errno.h>
@@ -46,6 +52,11 @@
 #define PROTO_AT offsetof(struct gfs2_sb, sb_lockproto)
 #define TABLE_AT offsetof(struct gfs2_sb, sb_locktable)
 #define ALONE	 "if no machine has the volume mounted, add --alone"
+#define OVERRIDDEN                                                             \
+	"warning: the journals were open, and no member has proved that the "  \
+	"device is a copy. If it is another cluster's live disk, that "        \
+	"cluster can lose synced data: unmount it here, and scrub it there. "  \
+	"To read a copy, use the option ro"
 
 enum {
 	PREFIX_LEN = 5, /* of "lock_" and "fsck_" */
@@ -394,6 +405,32 @@ new_guard(struct tool *tool, const struct guard_opts *opts, char *why,
 	return g;
 }
 
+/* guard.7 */
+static int
+check_owners(struct guard *g, const char *own)
+{
+	bool is_open = false;
+
+	for (const struct log_header *h = g->heads; h < g->heads + g->nheads;
+	     h++) {
+		const struct log_mark *m = &h->mark;
+		const uint32_t writer = mmp_find_writer(m);
+
+		if (!is_dirty(h))
+			continue;
+		is_open = true;
+		g->overrides |= m->session == 0 ||
+		    (m->table != od_crc32(own, strlen(own)) &&
+			(g->copy_of == 0 || m->table != g->copy_of ||
+			    writer == 0 || !guard_has_machine(g, writer)));
+	}
+	if (!g->only_replays || (is_open && !g->overrides))
+		return 0;
+	return guard_say(g, ENOTUNIQ,
+	    "another cluster may use this device, so its journals are replayed "
+	    "only in memory");
+}
+
 /* guard.6 */
 static int
 admit_mount(void *arg, const struct gfs *fs)
@@ -412,7 +449,7 @@ admit_mount(void *arg, const struct gfs *fs)
 	error = check_mount(g, shared ? fs->table : "");
 	g->dev = NULL;
 	if (error == 0)
-		return 0;
+		return shared ? check_owners(g, fs->table) : 0;
 	return guard_say(g, g->live ? EBUSY : ENOTUNIQ,
 	    "%s%s is refused, because %s. %s", shared ? "the lock table " : "",
 	    shared ? fs->table : "lock_nolock", g->why,
@@ -421,9 +458,10 @@ admit_mount(void *arg, const struct gfs *fs)
 		"To read a copy, add the option ro");
 }
 
-int
-guard_mount(struct tool *tool, const struct gfs_mount *gm, const char *socket,
-    struct gfs **out, char *why, size_t whylen)
+static int
+mount_with_guard(struct tool *tool, const struct gfs_mount *gm,
+    const char *socket, bool only_replays, struct gfs **out, char *why,
+    size_t whylen)
 {
 	const struct guard_opts opts = { .socket = socket };
 	struct guard *g = new_guard(tool, &opts, why, whylen);
@@ -432,9 +470,26 @@ guard_mount(struct tool *tool, const struct gfs_mount *gm, const char *socket,
 	if (g == NULL)
 		return ENOMEM;
 	g->mounts = true;
+	g->only_replays = only_replays;
 	error = mount_guarded(tool->env, gm, admit_mount, g, out, why, whylen);
+	if (error == 0)
+		strlcpy(why, g->overrides ? OVERRIDDEN : "", whylen);
 	guard_close(g);
 	return error;
+}
+
+int
+guard_mount(struct tool *tool, const struct gfs_mount *gm, const char *socket,
+    struct gfs **out, char *why, size_t whylen)
+{
+	return mount_with_guard(tool, gm, socket, false, out, why, whylen);
+}
+
+int
+guard_replay(struct tool *tool, const struct gfs_mount *gm, const char *socket,
+    struct gfs **out, char *why, size_t whylen)
+{
+	return mount_with_guard(tool, gm, socket, true, out, why, whylen);
 }
 
 int

@@ -66,9 +66,12 @@ void	 guard_close(struct guard *);	/* NULL is allowed */
 
 /*
  * gfs_mount() under guard.6; socket may be NULL.  ENOTUNIQ: the device may be a
- * copy, but no member has proved that.
+ * copy, but no member has proved that.  After a success, why has a warning or "".
  */
 int	 guard_mount(struct tool *, const struct gfs_mount *,
+	    const char *socket, struct gfs **, char *why, size_t whylen);
+/* The same for the replay that a read-only mount needs; see guard.7. */
+int	 guard_replay(struct tool *, const struct gfs_mount *,
 	    const char *socket, struct gfs **, char *why, size_t whylen);
 
 /*

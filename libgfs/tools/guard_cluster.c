@@ -599,6 +599,8 @@ guard_other_table(struct guard *g, uint32_t sum)
 	error = s.c->other.name[0] == '\0' ?
 	    0 :
 	    check_space_unused(&s.c->other, false);
+	if (error == ENXIO)
+		g->copy_of = sum;
 	return error == ENXIO ? 0 : error;
 }
 

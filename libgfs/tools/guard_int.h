@@ -26,6 +26,8 @@ struct guard {
 	char		*why;		/* of the call under way */
 	size_t		 whylen;
 	bool		 mounts;	/* guard.6 */
+	bool		 only_replays;	/* guard.7 */
+	bool		 overrides;	/* guard.7 */
 
 	/* guard_local.c */
 	struct claim {
@@ -38,6 +40,7 @@ struct guard {
 	/* guard_cluster.c */
 	struct guard_cluster *cluster;
 	bool		 live;		/* a member provably uses dev */
+	uint32_t	 copy_of;	/* the table that last proved a copy */
 	char		 lost[320];	/* why no write is permitted, or "" */
 };
 

@@ -304,6 +304,51 @@ lost_body() {
 }
 lost_cleanup() { lab_and_copies; }
 
+# on_two COMMAND: runs it on the node of the second cluster, which has another machine id.
+on_two() {
+	LAB=guard-beside "$L" sh alpha -- sh -c "$1"
+}
+
+# reads_only IMAGE: that node shows the synced file, and leaves the image as it was.
+reads_only() {
+	atf_check -o save:sum cksum "$1"
+	on_two "$mount,ro $PWD/$1 /mnt && cat /mnt/f && umount /mnt" >said 2>&1 ||
+	    atf_fail "$1: $(cat said)"
+	atf_check -o file:sum cksum "$1"
+	atf_check -o match:'in memory' -o match:'^synced$' cat said
+}
+
+# To another cluster, an image of the idle volume looks like the live disk.
+atf_test_case outsider cleanup
+outsider_head() { needs 240 mkfs.gfs2 losetup; }
+outsider_body() {
+	start guard-outsider -n 1 --fencing manual
+	atf_check -o ignore -e ignore env LAB=guard-beside "$L" up -n 1 --fencing manual --size 64
+	atf_check -o ignore env LAB=guard-beside "$L" wait quorate 30
+	mount="$O/sbin/mount.gfs -o locktable=demo:snap"
+	lab mount alpha && at alpha 'echo synced >f && sync f' || atf_fail "no file"
+	atf_check dd if="$V" of=idle.img bs=1M iflag=direct conv=sparse status=none
+	reads_only idle.img
+
+	# The other cluster's own demo:data proves only that the image is not its disk.
+	atf_check -o ignore -e ignore env LAB=guard-beside "$L" mount alpha
+	reads_only idle.img
+
+	# A writable mount is the override.
+	atf_check cp --sparse=always idle.img other.img
+	on_two "$mount $PWD/other.img /mnt && echo >>/mnt/f && umount /mnt" 2>said ||
+	    atf_fail "$(cat said)"
+	atf_check -o match:'lose synced data' cat said
+
+	# The writer's own cluster proves the copy, and replays it on its device.
+	atf_check "$L" sh alpha -- sh -c "$mount,ro $PWD/idle.img /mnt && umount /mnt"
+	atf_check -o not-file:sum cksum idle.img
+}
+outsider_cleanup() {
+	LAB=guard-beside "$L" down
+	lab_and_copies
+}
+
 # A cluster from a copy of the configuration has the volume, or had it.
 atf_test_case stranger cleanup
 stranger_head() { needs 240 mkfs.gfs2 losetup; }
@@ -379,7 +424,7 @@ second_body() { earlier second; }
 second_cleanup() { cleanup; }
 
 atf_init_test_cases() {
-	for name in mounted repair nolock locktable hidden lost stranger first second; do
+	for name in mounted repair nolock locktable hidden lost outsider stranger first second; do
 		atf_add_test_case $name
 	done
 }
