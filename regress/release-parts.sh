@@ -22,6 +22,33 @@ check_nfs_names() {
 	    kyua debug -k build/regress/Kyuafile net/fs/names_test:guests'
 }
 
+# print_sources PART: a pattern for the files that the part runs.  If regress/outdated.py
+# prints one of them, the part runs again; "full" then repeats only the affected cases.
+print_sources() {
+	case $1 in
+	kernel-*) echo '^regress/interop/kernels\.' ;;
+	system-*) echo '^regress/systems/' ;;
+	recipe-*) echo "^regress/(recipes/(${1#recipe-}\\.sh|with-tools|recipes\\.mk)|systems/recipes\\.sh)" ;;
+	nfs-names) echo '^regress/(net/fs/names_test|recipes/with-tools)' ;;
+	stock) echo '^regress/(stock/|recipes/recipes\.mk)' ;;
+	sim-*) echo '^regress/simulator/' ;;
+	gfs-soak) echo '^regress/gfs/(soak|gfs\.mk)' ;;
+	fuzz) echo '^regress/fuzz/' ;;
+	soak*) echo '^regress/(lab|interop)/' ;;
+	*) echo . ;;
+	esac
+}
+
+# The worlds of "-W any" are slow.  The default fence has failed once in thousands of
+# seeds, and gets 6,000 of them.
+count_seeds() {
+	case $1 in
+	sim-soak | sim-soak-any | sim-soak-rings | sim-soak-small) echo 250 ;;
+	sim-soak-storage) echo 5000 ;;
+	*) echo 500 ;;
+	esac
+}
+
 kernels=$(sh regress/interop/kernels.sh -l) &&
     systems=$(sh regress/systems/run.sh -l) &&
     recipes=$(sh regress/systems/recipes.sh -l) &&
@@ -30,8 +57,9 @@ kernels=$(sh regress/interop/kernels.sh -l) &&
 part check make check
 part lint make_parallel lint
 part full check_all_cases
+# The part "full" runs the same cases on the host's kernel.
 for each in $kernels; do
-	part "kernel-$each" make_parallel check-kernels KERNELS="$each"
+	[ "$each" = host ] || part "kernel-$each" make_parallel check-kernels KERNELS="$each"
 done
 for each in $systems; do
 	[ "$each" = recipes ] || part "system-$each" make check-systems SYSTEMS="$each"
@@ -42,7 +70,7 @@ done
 part nfs-names check_nfs_names
 part stock make check-stock
 for each in $simulations; do
-	part "$each" make_parallel "$each" FIRST="$TEST_SEED" SEEDS=500
+	part "$each" make_parallel "$each" FIRST="$TEST_SEED" SEEDS="$(count_seeds "$each")"
 done
 part gfs-soak make_parallel gfs-soak FIRST="$TEST_SEED" SEEDS=100
 part fuzz make_parallel fuzz

@@ -4,13 +4,15 @@
 #
 # release.sh BUILD [PATTERN...]: runs the parts in release-parts.sh on a clone of the
 # last commit, or those whose names match a pattern.  It omits the parts and cases that
-# have passed on that commit.  The pattern "none" only prints the state.
+# have passed on that product.  The pattern "none" only prints the state.
 #
-# BUILD/release/COMMIT has:
+# The product is all tracked files except tests and documents; PRODUCT is their hash.
+# BUILD/release/PRODUCT has:
 #   tree/          the clone, with its own build
+#   commits        the commits that were checked, the present one last
 #   seed           TEST_SEED of all runs, so that a retry meets the same faults
-#   runs/N-PART/   the output and the results of one attempt
-#   passed/PART    the part has passed
+#   runs/N-PART/   the commit, the output and the results of one attempt
+#   passed/PART    the commit on which the part has passed, and the part's command
 set -u
 
 die() {
@@ -18,25 +20,66 @@ die() {
 	exit 1
 }
 
-# enter_clone BUILD PATTERN...: continues with the clone's copy of this script.
-enter_clone() {
+hash_product() {
+	git -c core.quotePath=false ls-tree -r HEAD |
+	    grep -avE '	(regress/.*|man/.*|debian/changelog|.*\.md)$' | git hash-object --stdin | cut -c 1-12
+}
+
+# lock_folder BUILD PATTERN...
+lock_folder() {
 	commit=$(git rev-parse --short=8 HEAD) && changes=$(git status --porcelain) ||
 	    die "the results belong to a commit: run this in a git checkout"
 	[ -z "$changes" ] || die "commit or remove these changes first:
 $changes"
-	mkdir -p "$1/release/$commit" && dir=$(cd "$1/release/$commit" && pwd) || exit 1
+	dir=$1/release/$(hash_product)
+	mkdir -p "$dir" && dir=$(cd "$dir" && pwd) || exit 1
 	shift
+	# The daemons of an interrupted case must not inherit the lock.
+	flock -n -o -E 75 "$dir" sh regress/release.sh -e "$dir" "$commit" "$@"
+	status=$?
+	[ $status != 75 ] || die "another run checks this product: wait for it, or end it"
+	exit $status
+}
+
+# enter_clone PATTERN...: continues with the clone's copy of this script.
+enter_clone() {
 	if [ ! -d "$dir/tree" ]; then
 		git clone -q -n . "$dir/new.$$" && git -C "$dir/new.$$" checkout -q --detach "$commit" &&
 		    mv -T "$dir/new.$$" "$dir/tree" || die "$commit cannot be cloned"
 	fi
-	cd "$dir/tree" && git diff --quiet "$commit" -- ||
-	    die "$dir/tree differs from $commit: remove that folder"
-	# The daemons of an interrupted case must not inherit the lock.
-	flock -n -o -E 75 "$dir" sh regress/release.sh -c "$dir" "$@"
-	status=$?
-	[ $status != 75 ] || die "another run checks $commit: wait for it, or end it"
-	exit $status
+	git -C "$dir/tree" diff --quiet HEAD -- ||
+	    die "$dir/tree differs from its commit: remove that folder"
+	git -C "$dir/tree" fetch -q "$PWD" HEAD && cd "$dir/tree" &&
+	    git checkout -q --detach "$commit" || die "$dir/tree cannot get $commit"
+	exec sh regress/release.sh -c "$dir" "$commit" "$@"
+}
+
+# print_sources PART: a pattern for the files that the part runs, if release-parts.sh
+# has none.
+print_sources() {
+	echo .
+}
+
+# forget_passes OLD: of all that a change since that commit can affect, and of the
+# quick cases, which have the lanes "computing" and "net".
+forget_passes() {
+	python3 regress/outdated.py "$1" >"$dir/outdated" || return 1
+	for log in "$dir"/runs/*/kyua-*.log; do
+		[ -e "$log" ] || continue
+		awk -v lane="${log##*/}" 'FILENAME == ARGV[1] {
+			if (sub(/^regress\//, "") && sub(/\.(c|sh)$/, ""))
+				outdated[$0]
+			next
+		}
+		{ program = $1; sub(/:.*/, "", program) }
+		program in outdated || lane ~ /^kyua-(computing|net)\./ {
+			sub(/  ->  (passed|expected_failure)/, "  ->  outdated")
+		}
+		{ print }' "$dir/outdated" "$log" >"$dir/log" && mv "$dir/log" "$log" || return 1
+	done
+	action=forget
+	# shellcheck source=regress/release-parts.sh
+	. regress/release-parts.sh
 }
 
 # list_faults RUN: prints its failures and its unexpected skips, after the part's name.
@@ -56,7 +99,7 @@ run_part() {
 	name=$1
 	shift
 	run=$dir/runs/$(printf %03d "$(find "$dir/runs" -maxdepth 1 | wc -l)")-$name
-	mkdir "$run" || exit 1
+	mkdir "$run" && echo "$commit" >"$run/commit" || exit 1
 	echo "=== $commit, $name: $*"
 	began=$(date +%s)
 	{
@@ -68,7 +111,7 @@ run_part() {
 	if [ -n "$(list_faults "$run")" ]; then
 		return
 	elif [ "$status" = 0 ]; then
-		: >"$dir/passed/$name"
+		echo "$commit $*" >"$dir/passed/$name"
 	else
 		echo "$name: $* has exited with $status" >"$run/error"
 	fi
@@ -86,11 +129,15 @@ matches() (
 
 # part NAME COMMAND...: a line of release-parts.sh.
 part() {
-	if [ -n "$listing" ]; then
-		echo "$1"
-	elif matches "$1" "$patterns" && [ ! -e "$dir/passed/$1" ]; then
-		(run_part "$@") || exit 1
-	fi
+	case $action in
+	list) echo "$1" ;;
+	forget)
+		[ -e "$dir/passed/$1" ] || return 0
+		[ "$1 $(cut -d ' ' -f 2- "$dir/passed/$1")" = "$*" ] &&
+		    ! grep -qE "$(print_sources "$1")" "$dir/outdated" || rm "$dir/passed/$1" || exit 1
+		;;
+	run) ! matches "$1" "$patterns" || [ -e "$dir/passed/$1" ] || (run_part "$@") || exit 1 ;;
+	esac
 }
 
 check_pattern() {
@@ -100,17 +147,28 @@ check_pattern() {
 	die "no part matches $1; choose from: $(echo "$parts" | xargs)"
 }
 
-# The time and the last line of each finished attempt, and its accepted skips.
+# The commit, the time and the last line of each finished attempt, and its accepted skips.
 print_attempts() {
 	count=0 sum=0
 	for run in "$dir"/runs/*; do
 		[ -e "$run/seconds" ] && read -r seconds <"$run/seconds" || continue
 		count=$((count + 1)) sum=$((sum + seconds))
-		printf '%-26s %5d s  %s\n' "${run##*/}" "$seconds" \
+		printf '%-26s %s %5d s  %s\n' "${run##*/}" "$(cat "$run/commit")" "$seconds" \
 		    "$(grep -av '^make' "$run/output" | tail -n 1)"
 		[ -n "$(list_faults "$run")" ] || grep -aE '^skipped|  ->  skipped' "$run/output"
 	done
 	echo "$count attempts have taken $((sum / 3600)).$((sum % 3600 / 360)) hours"
+}
+
+# The time of all attempts of each part, and the commit on which it has passed.
+print_parts() {
+	for name in $parts; do
+		seconds=$(cat "$dir"/runs/[0-9][0-9][0-9]-"$name"/seconds 2>/dev/null |
+		    awk '{ sum += $1 } END { print sum }')
+		[ -z "$seconds" ] || printf '%-26s %5d s  %s\n' "$name" "$seconds" \
+		    "$(sed 's/ .*//; s/^/passed on /' "$dir/passed/$name" 2>/dev/null || echo not passed)"
+	done
+	echo "product ${dir##*/}, seed $TEST_SEED, commits $(xargs <"$dir/commits")" | fmt -t
 }
 
 # Fails unless each chosen part has passed.
@@ -137,9 +195,12 @@ print_summary() {
 	return $status
 }
 
-[ "${1:?usage: release.sh BUILD [PATTERN...]}" = -c ] || enter_clone "$@"
-dir=$2 commit=${2##*/}
-shift 2
+case ${1:?usage: release.sh BUILD [PATTERN...]} in
+-e | -c) stage=$1 dir=$2 commit=$3 ;;
+*) lock_folder "$@" ;;
+esac
+shift 3
+[ "$stage" = -c ] || enter_clone "$@"
 patterns=${*:-*}
 # These would change the build, or shorten a part.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD_VERSION O SAN COV PARTS CASES ONLY EVERY SHRINK \
@@ -149,7 +210,7 @@ mkdir -p "$dir/runs" "$dir/passed" && sed '/^#/d; /^$/d' regress/release-skips >
 [ -s "$dir/seed" ] || od -An -N3 -tu4 /dev/urandom >"$dir/seed"
 read -r TEST_SEED <"$dir/seed" && export TEST_SEED || exit 1
 
-listing=yes
+action=list
 # shellcheck source=regress/release-parts.sh
 parts=$(. regress/release-parts.sh) || die "regress/release-parts.sh cannot list the parts"
 set -f
@@ -157,8 +218,15 @@ for pattern in $patterns; do
 	check_pattern "$pattern"
 done
 set +f
-listing=''
+last=$(tail -n 1 "$dir/commits" 2>/dev/null)
+if [ "$last" != "$commit" ]; then
+	[ -z "$last" ] || forget_passes "$last" ||
+	    die "cannot compare $commit with $last: remove $dir, and start anew"
+	echo "$commit" >>"$dir/commits" || exit 1
+fi
+action=run
 # shellcheck source=regress/release-parts.sh
 . regress/release-parts.sh
 print_attempts
+print_parts
 print_summary

@@ -209,17 +209,17 @@ repeats_body() {
 }
 
 commit_all() {
-	git add regress .gitignore && git -c user.name=a -c user.email=a@example.org commit -qm next &&
+	git add -A && git -c user.name=a -c user.email=a@example.org commit -qm next &&
 	    commit=$(git rev-parse --short=8 HEAD) || atf_fail "no commit"
 }
 
 # release_tree LINE...: a checkout with these lines in release-parts.sh.
 release_tree() {
 	mkdir -p regress
-	cp "$SRC/regress/release.sh" "$SRC/regress/line_buffered.py" regress
+	cp "$SRC/regress/release.sh" "$SRC/regress/outdated.py" "$SRC/regress/line_buffered.py" regress
 	printf '%s\n' "$@" >regress/release-parts.sh
 	printf '%s\n' '# An empty line accepts nothing.' '' 'skipped.*: agreed' >regress/release-skips
-	printf '%s\n' '/*' '!/regress' '!/.gitignore' >.gitignore
+	printf '%s\n' '/*' '!/regress' '!/.gitignore' '!/man' '!/*.md' '!/*.c' >.gitignore
 	atf_check -e ignore git init -q
 	commit_all
 	release='sh regress/release.sh build'
@@ -254,7 +254,7 @@ release_cases_body() {
 	EOF
 	! setsid -w sh -c "echo \$\$ >group; exec $release" || atf_fail "the run was not killed"
 	has_run 'step1 step2 step3 step4 step5'
-	atf_check flock "build/release/$commit" true
+	atf_check flock build/release/* true
 
 	# step1 has not yet run with sanitizers.
 	rm step2.sh step4.sh
@@ -270,8 +270,8 @@ release_cases_body() {
 
 atf_test_case release_parts
 release_parts_head() {
-	atf_set descr "release.sh keeps the result of each part for one commit"
-	atf_set require.progs git
+	atf_set descr "release.sh keeps the result of each part for one product"
+	atf_set require.progs "git python3"
 }
 release_parts_body() {
 	release_tree "for p in a b-1 b-2; do part \$p sh -c \"echo \$p >>$PWD/ran; . $PWD/\$p\"; done"
@@ -286,15 +286,15 @@ release_parts_body() {
 	: >b-2
 	ends 0 "$commit: 3 parts passed, 0 failed, 0 left; failed attempts: 2" $release 'b*'
 	atf_check -o match:'b-1: .* has exited with 1' -o match:'b-2: skipped recipes' \
-	    -o match:'^003-b-2 +[0-9]+ s  skipped recipes' -o match:'^5 attempts .* hours$' cat out
+	    -o match:"^003-b-2 +$commit +[0-9]+ s  skipped recipes" -o match:'^5 attempts .* hours$' cat out
 	has_run 'b-1 b-2'
 	atf_check -o match:'^ *2 [0-9]+$' uniq -c seeds
 
-	atf_check -s exit:1 -e match:'another run' flock "build/release/$commit" $release
-	echo >>"build/release/$commit/tree/.gitignore"
+	atf_check -s exit:1 -e match:'another run' flock build/release/* $release
+	echo >>"$(echo build/release/*)/tree/.gitignore"
 	atf_check -s exit:1 -e match:'tree differs' $release
-	: >regress/new
-	atf_check -s exit:1 -e match:regress/new $release
+	: >new.c
+	atf_check -s exit:1 -e match:new.c $release
 	commit_all
 	ends 0 "$commit: 0 parts passed, 0 failed, 3 left; failed attempts: 0" $release none
 
@@ -306,6 +306,53 @@ release_parts_body() {
 	ends 1 "$commit: 0 parts passed, 1 failed, 2 left; failed attempts: 1" $release a
 }
 
+atf_test_case release_commits
+release_commits_head() {
+	atf_set descr "a commit of tests or documents voids only the passes that it can affect"
+	atf_set require.progs "git python3"
+}
+release_commits_body() {
+	tree step_quick
+	program unit/a_test step_quick
+	program net/c_test one
+	for name in own rig manual other; do
+		program net/${name}_test step_$name
+	done
+	printf '%s\n' '[full]' net '[rest]' net/c_test '[check]' unit >regress/targets
+	mkdir man regress/rig regress/stock
+	echo '. "$SRC/regress/rig/a.sh"' >>regress/net/rig_test.sh
+	echo 'follow' | tee regress/rig/a.sh regress/rig/b.sh man/typed.7 >man/other.7
+	echo 'follow man/typed.7' | tee regress/stock/steps.sh >>regress/net/manual_test.sh
+	echo '# This comment names man/typed.7.' >>regress/net/other_test.sh
+	release_tree 'print_sources() { [ $1 = stock ] && echo ^regress/stock/ || echo .; }' \
+	    "part full sh regress/check.sh $PWD/build full" \
+	    "part stock sh -c 'echo stock \$TEST_SEED | tee -a $PWD/seeds | cut -c -5 >>$PWD/ran'"
+	all='step_manual step_other step_own step_quick step_rig stock'
+	ends 0 "$commit: 2 parts passed, 0 failed, 0 left; failed attempts: 0" $release
+	has_run "$all"
+	commits=$commit
+	while read -r file repeated; do
+		echo >>"$file" && commit_all
+		ends 0 "$commit: 2 parts passed, 0 failed, 0 left; failed attempts: 0" $release </dev/null
+		has_run "$repeated"
+		commits="$commits $commit"
+	done <<-EOF
+	README.md step_quick
+	man/typed.7 step_manual step_quick stock
+	regress/net/own_test.sh step_own step_quick
+	regress/rig/b.sh step_quick step_rig
+	EOF
+	atf_check -o match:"commits $commits " -o match:"stock [0-9]+ s passed on " \
+	    sh -c "tr -s ' \n' ' ' <out"
+	atf_check -o match:'^ *2 stock [0-9]+$' uniq -c seeds
+
+	sed -i 's/echo stock/echo  stock/' regress/release-parts.sh && commit_all
+	ends 0 "$commit: 2 parts passed, 0 failed, 0 left; failed attempts: 0" $release
+	has_run 'step_quick stock'
+	: >product.c && commit_all
+	ends 0 "$commit: 0 parts passed, 0 failed, 2 left; failed attempts: 0" $release none
+}
+
 atf_test_case release_list
 release_list_head() { atf_set descr "the real list has each kind of part, and no part twice"; }
 release_list_body() {
@@ -313,6 +360,12 @@ release_list_body() {
 	atf_check -o match:'^kernel-6.1$' -o match:'^system-el9$' -o match:'^recipe-lun$' \
 	    -o match:'^sim-soak-sick$' -o not-match:system-recipes -o save:sorted sort parts
 	atf_check uniq -d sorted
+	atf_check -s exit:1 grep -x kernel-host sorted
+	# Only these three parts run again after each commit, and no pattern is out of date.
+	(cd "$SRC" && find regress -type f) >files
+	atf_check -o inline:'check\nlint\nfull\n' env -C "$SRC" sh -c 'part() {
+		[ "$(print_sources $1)" != . ] && grep -qE "$(print_sources $1)" "$0" || echo $1
+	    }; . regress/release-parts.sh' "$PWD/files"
 	atf_check grep -q '^part soak-admin .* MINUTES=60 ' "$SRC/regress/release-parts.sh"
 }
 
@@ -514,6 +567,7 @@ atf_init_test_cases() {
 	atf_add_test_case repeats
 	atf_add_test_case release_cases
 	atf_add_test_case release_parts
+	atf_add_test_case release_commits
 	atf_add_test_case release_list
 	atf_add_test_case seeds
 	atf_add_test_case history
