@@ -279,7 +279,7 @@ void
 cpg_message(void *arg, const struct ring_message *msg)
 {
 	struct membership *m;
-	/* Each field is the first half of an element. */
+	/* Each 32-bit field is padded to 64 bits, so only [i][0] is used. */
 	struct message_event {
 		struct header header;
 		struct wire_name group;

@@ -15,8 +15,8 @@
 
 /*
  * As root; dev is the device number of the mount.  The kernel reuses the number
- * after an unmount: with a channel (else -1), nothing is aborted unless that is
- * still connected.
+ * after an unmount.  So if channel is not -1, the mount is aborted only while
+ * that descriptor is still connected.
  */
 void	 fuse_abort(dev_t dev, int channel);
 /*

@@ -45,7 +45,7 @@
 #define SERVICE_IN_FORCE SERVICE_DIR "/in-force"
 #define SERVICE_RECORD	"/etc/cluster/.services"
 
-/* Starts zeroed.  An entry has only the members of the line above. */
+/* Starts zeroed.  An entry has only the values that a held file stores. */
 struct service_list {
 	unsigned	 n;
 	struct conf_service v[CONF_SERVICES_MAX];

@@ -211,7 +211,10 @@ table_block(struct walk *w, const struct walk_ref *ref)
 
 static void visit_pointers(struct walk *, const struct node *);
 
-/* Each part of a directory reads the whole table; the first one reports it. */
+/*
+ * Each partial walk of a directory reads its whole hash table, so only the
+ * first walk reports the table's damage.
+ */
 static void
 visit_child(struct walk *w, const struct node *node, struct walk_ref *ref)
 {

@@ -2,8 +2,9 @@
 /* Copyright (c) 2026 The clusterd authors */
 
 /*
- * Sets access times.  With relatime, no read depends on another node or on a
- * write to the disk for that:
+ * Sets access times.  With relatime, this node's read waits neither for another
+ * node nor for a write to the disk.  But the update keeps the glock in EX until
+ * its commit, so a silent disk here blocks the readers on other nodes.
  *
  * atime.1  A shared volume asks for the glock only for a time that is a day
  *     old, and takes it from no other node.

@@ -54,7 +54,7 @@ void	 rgrp_unlink_dinode(struct rgrp_hold *, uint64_t blkno); /* 3 -> 2 */
 void	 rgrp_name_dinode(struct rgrp_hold *, uint64_t blkno); /* 2 -> 3 */
 void	 rgrp_free_dinode(struct rgrp_hold *, struct ginode *);	/* 2 -> 0 */
 
-/* The block lies in the data area of some rgrp, or may: R4 of rgrp.c. */
+/* Is the block in the data area of an rgrp?  True if unknown: R4 of rgrp.c. */
 bool	 rgrp_block_ok(struct gfs *, uint64_t blkno);
 /* The same range, in one rgrp? */
 bool	 rgrp_range_ok(struct gfs *, uint64_t blkno, uint64_t n);

@@ -109,7 +109,7 @@ may_clear_caps(const struct ginode *ip)
 		rights_capable(w, &p, CAP_CHOWN));
 }
 
-/* The kernel checks the owner of a sticky directory before it refreshes it. */
+/* For a sticky directory, the kernel's check may have used a stale owner. */
 static enum attr_check
 classify_check(const struct ginode *ip, const struct ea_name *n)
 {

@@ -455,7 +455,7 @@ conf_commit_settle(struct conf_commit *r, struct bus *bus)
 		other |= fit != p->compatible;
 		p->compatible = fit;
 	}
-	/* Ahead of this peer's later messages. */
+	/* The note must be delivered before the peer's next message. */
 	if (other)
 		bus_note_next(bus, NOTE_FITS);
 	conf_commit_join_poll(r, bus);
