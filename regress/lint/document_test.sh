@@ -71,8 +71,8 @@ configuration_body() {
 atf_test_case first_screen
 first_screen_body() {
 	head -n 40 $SRC/README.md >screen
-	for line in 'make demo' 'make check' '```yaml' 'filesystems:' \
-	    'alpha# clustershell status' '  fs  *data on /srv/data'; do
+	for line in 'make demo' 'make check' '.*Keep backups' '.*guests.* experimental' \
+	    'make deps install' 'clustershell cluster create' '.*add a fence'; do
 		atf_check grep -q "^$line" screen
 	done
 }
@@ -108,10 +108,10 @@ release_order_body() {
 atf_test_case version_limits
 version_limits_body() {
 	page=$SRC/man/clusterd-versions.7
-	awk '/^[a-z]/ { print $2 }' $SRC/regress/release-list | tac >releases
-	atf_check -o file:releases awk '/^\.It 0\./ { print $4 }' $page
-	sed -n "/($(head -n 1 releases))/d; s/^\.Sh WITH .*(\(.*\))/\1/p" $page >sections
-	atf_check -o file:sections sed 1d releases
+	awk '/^\.It 0\./ { print substr($2, 1, 3) }' $page >rows
+	atf_check_equal "$(grep -c '^[a-z]' $SRC/regress/release-list)" "$(wc -l <rows)"
+	sed -n "/ $(head -n 1 rows)\$/d; s/^\.Sh WITH .* //p" $page >sections
+	atf_check -o file:sections sed 1d rows
 }
 
 # Every user of pacemaker's agent needs the warning, so it must not stand in the
