@@ -17,7 +17,8 @@
  *     that peers do not take the block for the old inode;
  * U4  what a crash leaves over is found by the allocator, and by a walk over
  *     all rgrps after a journal was replayed.  A mount that ends before its walk
- *     does leaves a note (statfs.c), and the mount that finds the note walks;
+ *     does leaves a note (statfs.c), and the mount that finds the note walks.
+ *     No note remains if a mount dies between a replay and its first header;
  * U5  inodes that go in quick succession, and for which no program waits, ask
  *     for their locks in waves: that wakes the lock managers once for many;
  * U6  the kernel keeps an inode as long as it remembers any name of it, also one

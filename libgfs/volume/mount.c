@@ -257,7 +257,7 @@ start(struct mounting *m)
 			error = mount_say(m, jindex_add_start(fs), "starting");
 		if (error == 0)
 			error = mount_say(m, trim_start(fs), "starting");
-		if (error == 0 && m->replayed)
+		if (error == 0 && (m->replayed || recover_has_replayed(fs)))
 			unlinked_scan(fs);
 	} else {
 		/* df(1) needs numbers, in case a lost node keeps their lock. */

@@ -83,6 +83,7 @@ struct recover {
 	uint64_t pending;	       /* bits seen last */
 	uint64_t said;		       /* failures told to the operator */
 	bool dirty;		       /* bits were set since prep */
+	bool has_replayed;	       /* any journal of another node */
 	uint64_t enter_at;	       /* R7; 0: no bit is set */
 	unsigned failures;   /* rounds in a row in which a replay failed, */
 	unsigned failed_jid; /* of this journal, */
@@ -436,6 +437,12 @@ remember_head(struct recover *r, unsigned jid)
 	return EROFS;
 }
 
+bool
+recover_has_replayed(const struct gfs *fs)
+{
+	return fs->recover->has_replayed;
+}
+
 int
 recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 {
@@ -473,6 +480,7 @@ recover_journal(struct gfs *fs, unsigned jid, bool *replayed)
 		error = remember_head(fs->recover, jid);
 	if (error == 0 && *replayed) {
 		/* What its node was deleting has nobody else to finish it. */
+		fs->recover->has_replayed = true;
 		unlinked_scan(fs);
 	}
 	glock_release(&igh);

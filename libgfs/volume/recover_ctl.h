@@ -34,5 +34,7 @@ void	 recover_wake(struct gfs *);	/* fs->withdrawn changed */
  * EROFS: it is dirty, and we may not write.
  */
 int	 recover_journal(struct gfs *, unsigned jid, bool *replayed);
+/* Has that replayed a journal, perhaps before the mount could walk (U4)? */
+bool	 recover_has_replayed(const struct gfs *);
 
 #endif /* GFS_RECOVER_CTL_H */
