@@ -106,10 +106,11 @@ new_user() {
 	done
 }
 
-# own_devices HOST PATH: the host has its own /dev, in which its disk is PATH.
+# own_devices HOST PATH: the host has its own /dev, in which its disk is PATH.  The cp
+# of uutils 0.0.17 would copy the contents of the devices.
 own_devices() {
-	inside "$1" "mkdir -p /run/dev/disk/by-id && cp -a /dev/null /dev/zero /dev/urandom /dev/fuse \
-	    /dev/fd $(cat "$1.disk") /run/dev && mount --bind /run/dev /dev && ln -s $(cat "$1.disk") $2"
+	inside "$1" "mkdir -p /run/dev/disk/by-id && tar -C / -cf - dev/null dev/zero dev/urandom dev/fuse \
+	    dev/fd .$(cat "$1.disk") | tar -C /run -xf - && mount --bind /run/dev /dev && ln -s $(cat "$1.disk") $2"
 }
 
 # reinstall HOST...: after a power failure, each has a new machine id and no files.
