@@ -141,7 +141,7 @@ report_late_copy() {
 
 # save_tpm XML: for copy_tpm, which has read the local state.
 save_tpm() {
-	[ -e "$state/uncopied" ] || report_late_copy "$1" "the copy waits for the volume"
+	[ -e "$state/uncopied" ] || report_late_copy "$1" "the volume or this node is slow"
 	if _why=$(write_copy "./${1##*/}.tpm" 2>&1); then
 		rm -f "$state/uncopied"
 	else

@@ -192,6 +192,8 @@ abort_body() {
 		atf_check test ! -s /run/clusterd/guests/web-1/2/log
 	done
 	echo 'rm on.domjobinfo; echo Job type: Unbounded' >on.domjobinfo
+	# The runner repeats a call that has used up its time.
+	while "$GUEST" abort web-1 2 2>&1 | grep 'has not ended'; do :; done
 	atf_check -s exit:10 "$GUEST" abort web-1 2
 	has_called 3 domjobinfo
 	has_called 1 resume
