@@ -12,11 +12,13 @@
  * moment of the reset; a parent is killed, and the kernel feeds once more.
  * After an engine exits its programs run on for a while, or hang for longer
  * than the other nodes wait, and sometimes a mount's pending write lands later.
- * A successor that is admitted has no such write: the parent starts no engine
- * after a failed one (writes.4), and the admission of a node relies on that.
  *
  * INV_RESET  Once any node counts an incarnation as reset, none of its programs
- *            is in a lockspace, and none of its writes lands.
+ *            is in a lockspace, and none of its writes lands.  An operator's
+ *            fence can end after the successor's admission, which resets no
+ *            machine.  That fence is not counted: like each admission, it
+ *            relies on the parent, which starts no engine after a failed
+ *            write (writes.4).  This model omits that guard.
  */
 
 #include "ipc/watchdog_rules.h"
@@ -29,9 +31,8 @@ enum step {
 	DS_CHECK = 0,
 	DS_FEED,
 	DS_RESET,
-	DS_OVER,  /* an incarnation has fully stopped */
-	DS_LANDS, /* its pending write lands */
-	DS_NOTHING
+	DS_OVER, /* an incarnation has fully stopped */
+	DS_LANDS /* its pending write lands */
 };
 
 struct watchdog {
@@ -42,7 +43,7 @@ struct watchdog {
 	uint64_t check_gen; /* generation of the next check or feed */
 	uint64_t fed;	    /* generation of the timer */
 	uint64_t reset_inc; /* newest incarnation counted as reset */
-	uint64_t admitted;  /* newest incarnation in a primary view */
+	uint64_t admitted;  /* last incarnation in a primary view */
 	struct wdrule feed;
 };
 
@@ -161,22 +162,6 @@ write_lands(struct sim *s, const struct sim_event *e)
 		    "n%u counts as reset by its watchdog, and a write of it "
 		    "comes",
 		    s->nodes[e->node].id);
-}
-
-/* A write that is already counted as over must still come to light. */
-static void
-admit_successor(struct sim *s, unsigned i)
-{
-	struct watchdog *m = &s->watchdogs->m[i];
-
-	m->admitted = s->nodes[i].inc;
-	for (unsigned k = 0; k < s->heap.n; k++) {
-		struct sim_event *e = s->heap.v[k].e;
-
-		if (e->type == SE_WATCHDOG && e->what == DS_LANDS &&
-		    e->node == i && e->gen > m->reset_inc)
-			e->what = DS_NOTHING;
-	}
 }
 
 /* The machine. */
@@ -343,8 +328,8 @@ watchdogs_stepped(struct sim *s, unsigned i)
 
 	if (s->watchdogs == NULL)
 		return;
-	if (n->view.primary && s->watchdogs->m[i].admitted != n->inc)
-		admit_successor(s, i);
+	if (n->view.primary)
+		s->watchdogs->m[i].admitted = n->inc;
 	known = &s->watchdogs->m[i].feed.words;
 	if (n->build->keepalives(n->core, &w)) {
 		w.lease = true_time(s, i, w.lease);
@@ -357,6 +342,7 @@ watchdogs_stepped(struct sim *s, unsigned i)
 		life = n->build->knows_reset(n->core, s->nodes[k].id);
 		/* A higher incarnation ran before the node lost its state. */
 		if (life <= s->watchdogs->m[k].reset_inc ||
+		    life < s->watchdogs->m[k].admitted ||
 		    life > s->nodes[k].inc)
 			continue;
 		s->watchdogs->m[k].reset_inc = life;
@@ -405,8 +391,6 @@ watchdogs_event(struct sim *s, const struct sim_event *e)
 		break;
 	case DS_LANDS:
 		write_lands(s, e);
-		break;
-	case DS_NOTHING:
 		break;
 	}
 }
