@@ -248,12 +248,13 @@ add_services() {
 	for host in $NODES; do
 		make_guest "g-$host"
 		: >"$D/starts/$host"
+		last=$((last + 1))
 		printf '%s\n' '[Service]' "ExecStartPre=sh -c 'echo >>$D/starts/$host'" \
 		    'ExecStart=sleep infinity' >"$D/u-$host.service"
 		keys="volumes: [data], nodes: [$host, $(echo "$NODES" | sed "s/$host//" | xargs | tr ' ' ,)]"
 		cat >>"$D/entries" <<-END
 		  g-$host: {guest: /srv/data/g-$host/xml, failover: reservation, $keys}
-		  u-$host: {unit: u-$host, address: 10.99.0.$((last += 1))/24, $keys}
+		  u-$host: {unit: u-$host, address: 10.99.0.$last/24, $keys}
 		END
 	done
 	must "$NODES" "cp $D/u-*.service /etc/systemd/system && systemctl daemon-reload"

@@ -34,7 +34,7 @@
 #define START_US (3 * SECOND) /* of a service */
 #define EACH_HOST(m)                                                           \
 	EACH_MACHINE(m)                                                        \
-	if (m < farm.machines + hosts)
+	if ((m) < farm.machines + hosts)
 
 enum cluster {
 	THREE,
