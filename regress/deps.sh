@@ -154,7 +154,7 @@ optional() {
 		    kmod samba-vfs-modules socat systemd containerd runc \
 		    fence-agents multipath-tools open-iscsi sg3-utils \
 		    targetcli-fb uidmap curl e2fsprogs haproxy redis-server \
-		    openssh-server virtinst ovmf swtpm swtpm-tools ;;
+		    openssh-server virtinst ovmf swtpm swtpm-tools acl ;;
 	systems:apt-get) echo debootstrap ;;
 	stock:apt-get)
 		echo binutils debootstrap e2fsprogs git iproute2 openssh-client \

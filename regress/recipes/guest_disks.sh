@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # A guest meets a move and a power loss at each step of libvirt's two kinds of
-# backup.  It never boots from a disk that it has left.
+# backup.  It never boots from a disk that it has left, or without a base.
 # shellcheck disable=SC2016 # scripts for the nodes
 
 # shellcheck source=/dev/null
@@ -42,7 +42,7 @@ try_backup() {
 	must beta "echo \"<domainbackup mode='pull'><server transport='unix' socket='/tmp/nbd'/>
 	    </domainbackup>\" | virsh backup-begin web /dev/stdin"
 	has_spares web
-	refused gamma 'clustershell service web move alpha' backup
+	refused gamma 'clustershell service web move alpha' 'backup.*virsh domjobabort web'
 	must beta 'virsh domjobinfo web | grep Backup'
 	lose_holder
 	back_up $G/copy
@@ -135,6 +135,103 @@ try_linked_clone() {
 	commit_snapshot
 	name_image disk
 	must gamma "stat -c %U $G/base | grep -x root"
+}
+
+# Each form of a new dump passes.  The XML is the running guest's dump afterwards.
+check_dumps() {
+	on "$holder" 'virsh dumpxml web' >"$D/running" &&
+	    on "$holder" 'virsh dumpxml --inactive web' >"$D/inactive" || fail "libvirt has no XML"
+	for form in running inactive; do
+		sed '/^      <backingStore type/,/^      <\/backingStore>/d; /<backingStore\/>/d' \
+		    "$D/$form" >"$D/$form.bare"
+	done
+	for form in inactive.bare running.bare inactive running; do
+		must gamma "cp $D/$form $XML && clusterd-guest check web $XML"
+	done
+}
+
+# name_top IMAGE: in the XML, whose <backingStore> stays.
+name_top() {
+	must gamma "sed -i \"0,/<source file/s,file='$G/[a-z]*',file='$G/$1',\" $XML &&
+	    grep '<backingStore' $XML"
+}
+
+# A backup shows the disk as the guest reads it.  Only the first image has the pattern.
+boot_intact() {
+	must gamma 'clustershell service web stop'
+	soon gamma 'clustershell service web start'
+	has_booted 1
+	booted=$boots
+	back_up /var/tmp/view
+	must "$holder" "qemu-io -r -c 'read -q -P 90 512k 64k' /var/tmp/view"
+}
+
+is_chain_refused() {
+	refused gamma "clusterd-guest check web $XML" 'remove each <backingStore>'
+}
+
+# After each change, the administrator first corrects only the path in an earlier dump.
+try_chains() {
+	check_dumps
+	must gamma "clustershell service web stop && qemu-io -c 'write -q -P 90 512k 64k' $G/disk"
+	boot_intact
+
+	step "a snapshot"
+	take_snapshot
+	name_top top
+	is_chain_refused
+	reports 'SERVICE_NO_FAILOVER.*remove each <backingStore>'
+	check_dumps
+	boot_intact
+
+	step "a second snapshot"
+	must "$holder" "virsh snapshot-create-as web --disk-only --no-metadata --diskspec vda,file=$G/second"
+	has_record second
+	name_top second
+	is_chain_refused
+	check_dumps
+
+	step "a commit of both"
+	must "$holder" "virsh blockcommit web vda --active --pivot && rm $G/second"
+	has_record disk
+	name_top disk
+	is_chain_refused
+	check_dumps
+	boot_intact
+
+	step "a copy"
+	take_snapshot
+	check_dumps
+	must "$holder" "virsh blockcopy web vda $G/new --transient-job --wait --pivot"
+	has_record new
+	name_top new
+	is_chain_refused
+	check_dumps
+	take_snapshot
+	check_dumps
+	boot_intact
+
+	step "a pull leaves a harmless base in the XML"
+	must "$holder" "virsh blockpull web vda --wait && clusterd-guest check web $XML && cp $XML $D/earlier"
+	check_dumps
+	must gamma "cp $D/earlier $XML"
+	boot_intact
+
+	step "an overlay of a guest that is off"
+	must gamma "clustershell service web stop && qemu-img create -f qcow2 -F qcow2 -b top $G/offline &&
+	    cp $D/inactive $XML"
+	name_top offline
+	refused gamma 'clustershell service web start' backingStore
+	must gamma "sed -i '/<backingStore/d' $XML"
+	IMAGE=offline
+	boot_intact
+
+	step "a restore"
+	must "$holder" "clustershell service web stop && cp /var/tmp/view $G/disk && cp $D/xml $XML &&
+	    rm $XML.disks $G/offline $G/top $G/new"
+	IMAGE=disk
+	boot_intact
+	is_healthy
 }
 
 # This guest only runs its firmware.  A move must leave the variables to qemu's user.

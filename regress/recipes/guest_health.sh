@@ -23,6 +23,12 @@ crash_guest() {
 	has_booted 0
 }
 
+restart_guest() {
+	must alpha 'clustershell -c "service web stop; service web start"'
+	booted=$((booted + 1))
+	has_booted 0
+}
+
 add_device() {
 	must alpha "sed -i \"s|</devices>|$1&|\" $XML"
 }
@@ -55,14 +61,84 @@ try_unready() {
 try_medium() {
 	must alpha "truncate -s 1M $ISO"
 	add_device "<disk type='file' device='cdrom'><source file='$ISO'/><target dev='hdc'/></disk>"
-	must alpha 'clustershell -c "service web stop; service web start"'
-	booted=$((booted + 1))
-	has_booted 0
+	restart_guest
 	soon gamma 'clustershell why service web | grep -c "ranks last.*installer.iso" | grep -x 2'
 	refused gamma 'clustershell service web move beta' installer.iso
 	crash_guest beta
 	restore_xml
 	soon gamma '! clustershell health | grep "ranks last"'
+}
+
+# compare_readers yes|no LABEL COMMAND: after that command on a private ISO, does qemu
+# read it?  The test and libvirt must both say so.  LABEL is a static label, or empty.
+compare_readers() {
+	step "label '$2': $3"
+	cat >"$D/probe" <<-EOF
+	<domain type='qemu'><name>probe</name><uuid>$(cat /proc/sys/kernel/random/uuid)</uuid>
+	<memory unit='MiB'>16</memory><os><type arch='x86_64' machine='pc'>hvm</type></os><devices>
+	<disk type='file' device='cdrom'><target dev='hdc'/>
+	<source file='/run/media/iso'><seclabel model='dac' relabel='no'/></source></disk></devices>
+	<seclabel type='static' model='dac' relabel='yes'><label>${2:-libvirt-qemu:libvirt-qemu}</label></seclabel>
+	</domain>
+	EOF
+	must beta "rm -rf /run/media && mkdir /run/media && cd /run/media &&
+	    install -m 600 $D/sector iso && $3 && sed '${2:+#}/<label>/d' $D/probe >$G/probe"
+	if [ "$1" = yes ]; then
+		must beta "virsh create --paused $D/probe && virsh destroy probe"
+		must beta "clusterd-guest check probe $G/probe"
+	else
+		refused beta "virsh create --paused $D/probe" 'Permission denied'
+		refused beta "clusterd-guest check probe $G/probe" 'cannot read /run/media/iso'
+	fi
+}
+
+try_readers() {
+	# The user of a static label must reach qemu's own folder.
+	must beta 'chmod o+x /var/lib/libvirt/qemu'
+	must beta 'groupadd -f media && usermod -a -G media libvirt-qemu && usermod -a -G media daemon'
+	compare_readers no '' true
+	compare_readers yes '' 'chgrp kvm iso && chmod 640 iso'
+	compare_readers yes '' 'chgrp media . && chmod 750 . && chmod 644 iso'
+	compare_readers no '' 'chgrp daemon iso && chmod 640 iso'
+	compare_readers yes '' 'setfacl -m u:libvirt-qemu:r iso'
+	compare_readers yes '' 'setfacl -m g:media:r iso'
+	compare_readers no '' 'chmod 644 iso && setfacl -m u:libvirt-qemu:- iso'
+	compare_readers yes daemon:daemon 'chgrp media iso && chmod 640 iso'
+	compare_readers yes +1:+4711 'chgrp daemon iso && chmod 640 iso'
+	compare_readers no daemon:daemon 'chgrp kvm iso && chmod 640 iso'
+	compare_readers yes +4711:+4712 'chgrp 4712 iso && chmod 640 iso'
+	compare_readers no +4711:+4712 'chmod 640 iso'
+
+	must "$NODES" "install -m 640 -g kvm $D/sector $ISO"
+	add_device "<disk type='file' device='cdrom'><source file='$ISO'/><target dev='hdc'/></disk>"
+	restart_guest
+	move_to beta
+	restore_xml
+	restart_guest
+	must "$NODES" "rm $ISO"
+}
+
+# libvirt deletes a TPM's state with the definition, unless it is told not to.
+try_own_definition() {
+	sed "/<disk/,/<.disk>/c<tpm><backend type='emulator' version='2.0'/></tpm></devices>" "$D/xml" >"$D/own"
+	must beta "virsh define $D/own && virsh start --paused web && virsh destroy web"
+	keys=$(on beta 'cksum /var/lib/libvirt/swtpm/*/tpm2/tpm2-00.permall') || fail "the TPM has no state"
+	reports 'beta is not ready.*virsh undefine'
+	must beta "$(grep -o -m 1 'virsh undefine[^,]*' "$D/said")"
+	must beta "cksum ${keys##* } | grep -x '$keys'"
+	is_healthy
+	has_stayed
+}
+
+try_transient() {
+	must alpha "install -m 644 $D/sector $G/scratch"
+	add_device "<disk type='file'><source file='$G/scratch'/><target dev='vdb'/><transient/></disk>"
+	restart_guest
+	reports 'SERVICE_.*neither fail over nor migrate'
+	refused gamma 'clustershell service web move beta' transient
+	restore_xml
+	restart_guest
+	is_healthy
 }
 
 try_local_base() {
@@ -79,10 +155,13 @@ try_failed_boot() {
 	restore_xml
 }
 
+# Linux counts the shared memory of other guests as cached.
 try_memory() {
-	sed -E 's/^(MemFree|Buffers|Cached):.*/\1: 1024 kB/' /proc/meminfo >"$D/meminfo"
+	sed -E 's/^(MemFree|MemAvailable):.*/\1: 1024 kB/; s/^(Cached|Shmem):.*/\1: 8388608 kB/' \
+	    /proc/meminfo >"$D/meminfo"
 	must beta "mount --bind $D/meminfo /proc/meminfo"
 	reports 'beta ranks last.*64 MiB'
+	refused gamma 'clustershell service web move beta' 'too little memory'
 	must alpha 'clustershell node alpha standby'
 	has_booted 0
 	[ "$holder" = gamma ] || fail "the guest has moved to $holder"
@@ -120,6 +199,20 @@ try_full_volume() {
 	has_booted 0
 	commit_snapshot
 	is_healthy
+}
+
+# The client of a backup has died, and the first write needs space in the scratch file.
+try_full_scratch() {
+	must alpha "mkdir -p /run/scratch && mount -t tmpfs -o size=1M scratch /run/scratch &&
+	    virsh suspend web && echo \"<domainbackup mode='pull'><server transport='unix' socket='/tmp/nbd'/>
+	    <disks><disk name='vda' type='file'><scratch file='/run/scratch/vda'/></disk></disks>
+	    </domainbackup>\" | virsh backup-begin web /dev/stdin &&
+	    ! cat /dev/zero >/run/scratch/filler && virsh resume web"
+	reports 'SERVICE_DOWN.*scratch file.*virsh domjobabort web'
+	must alpha "$(grep -o -m 1 'virsh domjobabort web' "$D/said")"
+	has_stayed
+	is_healthy
+	must alpha 'umount -l /run/scratch'
 }
 
 try_silent_disks() {

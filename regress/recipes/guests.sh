@@ -30,6 +30,24 @@ lose_answer() {
 	soon beta 'virsh domjobinfo web | grep None && virsh domstate web | grep paused'
 }
 
+# A slow link and a long permitted pause leave time for a fault in the switch.
+begin_switch() {
+	begin_copy
+	must alpha 'tc qdisc add dev eth0 root tbf rate 8mbit burst 16k latency 100ms'
+	must alpha 'virsh migrate-setmaxdowntime web 600000'
+	soon alpha "grep \"^<domstatus state='paused'\" /run/libvirt/qemu/web.xml"
+}
+
+# In both directions: the reset from the target's dying qemu would end the source's wait.
+drop_stream() {
+	drop_input alpha 'tcp sport 49152-49215 drop'
+	drop_input beta 'tcp dport 49152-49215 drop'
+}
+
+end_switch() {
+	must alpha 'tc qdisc del dev eth0 root && virsh migrate-setmaxdowntime web 300'
+}
+
 try_move() {
 	must gamma 'clustershell service web move beta'
 	must beta 'clustershell -c "node beta standby; node beta resume --return"'
@@ -58,12 +76,23 @@ try_bad_input() {
 	refused gamma 'clustershell service web move beta' 'not installed'
 	must beta "mv /root/virsh /usr/bin && virsh define $XML"
 	soon gamma 'clustershell why service web | grep undefine'
-	must beta 'virsh undefine --keep-nvram web'
+	must beta 'virsh undefine --keep-nvram --keep-tpm web'
 	has_spares web
 	must alpha 'virsh suspend web'
 	refused gamma 'clustershell service web move beta' paused
 	must alpha 'virsh domstate web | grep paused && virsh resume web'
 	has_stayed
+}
+
+# libvirt answers the start after twice the limit of the other calls.
+try_slow_hook() {
+	printf '#!/bin/sh\n[ "$2" != prepare ] || sleep 20\n' >"$D/hook"
+	must "$NODES" "install -D $D/hook /etc/libvirt/hooks/qemu &&
+	    systemctl reset-failed libvirtd && systemctl restart libvirtd"
+	must gamma 'clustershell -c "service web stop; service web start"'
+	has_booted 1
+	must "$NODES" '! journalctl -u clusterd-guest@web | grep "has not answered"'
+	must "$NODES" 'rm /etc/libvirt/hooks/qemu && systemctl restart libvirtd'
 }
 
 try_unreachable() {
@@ -139,6 +168,37 @@ try_target_hangs_at_switch() {
 	move_ends 1
 	has_stayed
 	signal_libvirt beta CONT
+}
+
+try_stream_dies() {
+	begin_switch
+	drop_stream
+	move_ends 1 'kept the guest paused'
+	has_stayed
+	must "alpha beta" 'nft delete table inet fault'
+	end_switch
+}
+
+try_target_qemu_hangs() {
+	begin_switch
+	must beta 'pkill -STOP qemu-system'
+	move_ends 1 'kept the guest paused'
+	has_stayed
+	end_switch
+}
+
+# This ss is that of a kernel which cannot close a socket.
+try_stream_stays() {
+	printf '%s\n' '#!/bin/sh' '[ "$1" = -K ] || exec /root/ss "$@"' >"$D/ss"
+	must alpha "mv /usr/bin/ss /root && install $D/ss /usr/bin"
+	begin_switch
+	drop_stream
+	reports 'SERVICE_.*repair the first link'
+	must "alpha beta" 'nft delete table inet fault'
+	move_ends 1
+	has_stayed
+	end_switch
+	must alpha 'mv /root/ss /usr/bin'
 }
 
 try_answer_lost() {
