@@ -283,6 +283,7 @@ is_complete(const struct sim *s)
 
 	for (unsigned i = 0; i < s->n; i++)
 		if (!node_on(s, i) || s->nodes[i].view.unsettled ||
+		    s->nodes[i].leaving ||
 		    (get_guest_lease(s, i, &l) &&
 			l.resume_until <= node_local(s, i)) ||
 		    s->nodes[i].run_since + 5 * SEC > s->now ||
@@ -597,7 +598,8 @@ chk_stagger(struct sim *s)
 
 	if (g == NULL)
 		return;
-	if (g->stage == RUNNING && is_complete(s))
+	/* An unfinished command of the operator would count as a cost. */
+	if (g->stage == RUNNING && s->op_client == 0 && is_complete(s))
 		begin_outage(s);
 	else if (g->stage == RUNNING && s->now > START_TIME)
 		sim_fail(s, INV_LIVE_VIEW, "the cluster does not form");
