@@ -84,15 +84,18 @@ try_bad_input() {
 	has_stayed
 }
 
-# libvirt answers the start after twice the limit of the other calls.
+# While the hook of another guest runs, libvirt lists no guests.
 try_slow_hook() {
-	printf '#!/bin/sh\n[ "$2" != prepare ] || sleep 20\n' >"$D/hook"
-	must "$NODES" "install -D $D/hook /etc/libvirt/hooks/qemu &&
-	    systemctl reset-failed libvirtd && systemctl restart libvirtd"
-	must gamma 'clustershell -c "service web stop; service web start"'
+	printf '%s\n' '#!/bin/sh' '[ "$1 $2" = "other prepare" ] || exit 0' \
+	    'touch /run/hooked; sleep 20; exit 1' >"$D/hook"
+	echo "<domain type='qemu'><name>other</name><memory>16384</memory><os><type>hvm</type></os></domain>" >"$D/other"
+	must alpha "install -D $D/hook /etc/libvirt/hooks/qemu && rm -f /run/hooked &&
+	    systemctl reset-failed libvirtd && systemctl restart libvirtd &&
+	    clustershell service web hold && systemctl stop clusterd-guest@web"
+	must alpha "systemd-run -q --collect virsh create $D/other &&
+	    until [ -e /run/hooked ]; do sleep 0.1; done && clustershell service web resume"
 	has_booted 1
-	must "$NODES" '! journalctl -u clusterd-guest@web | grep "has not answered"'
-	must "$NODES" 'rm /etc/libvirt/hooks/qemu && systemctl restart libvirtd'
+	must alpha 'rm /etc/libvirt/hooks/qemu && systemctl restart libvirtd'
 }
 
 try_unreachable() {
