@@ -13,6 +13,8 @@
 # shellcheck source=/dev/null
 . "${0%/*}/guest_cases.sh"
 # shellcheck source=/dev/null
+. "${0%/*}/tpm_counter.sh"
+# shellcheck source=/dev/null
 . "$SRC/regress/rig/net/old.sh"
 
 FORMAT=qcow2
@@ -37,6 +39,22 @@ try_old_spare() {
 	reports 'SERVICE_UNPROVEN.*beta runs 0.5.0'
 	commit_snapshot
 	is_healthy
+}
+
+try_tpm() {
+	make_tpm_guest www
+	must alpha 'touch /srv/data/www/xml.new-tpm'
+	edit_config '$a \  www: {guest: /srv/data/www/xml, volumes: [data], nodes: [beta, alpha, gamma]}'
+	is_writing gamma www 1
+	reports 'SERVICE_UNREADY.*TPM cannot run on beta'
+	on beta 'clustershell health'
+	refused gamma 'clustershell service www move beta' TPM
+	soon gamma 'clustershell service www move gamma'
+	must gamma 'clustershell service www move alpha'
+	is_writing gamma www 1
+	has_tpm www
+	must gamma 'clustershell service www stop'
+	edit_config '/www:/d'
 }
 
 # install_on_beta old|new: its daemon stays stopped.

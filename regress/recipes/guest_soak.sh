@@ -4,6 +4,7 @@
 #
 # Random moves, backups and faults meet two guests for MINUTES (30), by SEED.  After
 # each step, no counter has fallen, and only the victim of a crash has booted.
+# web counts in its TPM, which loses writes only with its node, and never a copied one.
 # qemu-img checks each backup, and the images at the end.
 # shellcheck disable=SC2016 # scripts for the nodes
 
@@ -13,6 +14,8 @@
 . "${0%/*}/hypervisors.sh"
 # shellcheck source=/dev/null
 . "${0%/*}/guest_cases.sh"
+# shellcheck source=/dev/null
+. "${0%/*}/tpm_counter.sh"
 
 FORMAT=qcow2
 : "${SEED:=$(date +%s)}"
@@ -70,7 +73,7 @@ do_power_loss() {
 	draw alpha beta
 	cut_power "$drawn"
 	[ "$drawn" != "$db_holder" ] || db_boots=$((db_boots + 1))
-	[ "$drawn" != "$holder" ] || await_failover
+	[ "$drawn" != "$holder" ] || { await_failover && has_lost_node=yes; }
 	soon gamma "clustershell nodes | grep '$drawn.*fenced'"
 	power_on "$drawn"
 }
@@ -98,6 +101,10 @@ judge() {
 	is_writing gamma web "$web_boots"
 	[ "$ticks" -gt "$web_ticks" ] || fail "the counter of web has fallen"
 	web_ticks=$ticks
+	[ -z "$has_lost_node" ] || accept_loss
+	has_lost_node=''
+	has_tpm
+	await_copy
 	must gamma 'clustershell service web start >/dev/null'
 	has_spares db
 	[ "$named" != "$IMAGE" ] || has_spares web
@@ -105,7 +112,9 @@ judge() {
 
 up_hypervisors
 start_cluster 15s
-add_guests web db
+add_guests db
+add_tpm_guest
+has_lost_node=''
 IMAGE=disk named=disk web_boots=1 db_boots=1 web_ticks=0 db_ticks=0 steps=0 refusals=0
 end=$(($(date +%s) + 60 * ${MINUTES:-30}))
 while judge; [ "$(date +%s)" -lt $end ]; do
@@ -117,4 +126,5 @@ while judge; [ "$(date +%s)" -lt $end ]; do
 done
 must gamma "clustershell -c 'service web stop; service db stop' &&
     qemu-img check $G/$IMAGE && qemu-img check /srv/data/db/disk"
-echo "$steps steps with SEED=$SEED; $refusals refusals; $((web_boots + db_boots - 2)) boots after crashes"
+echo "$steps steps with SEED=$SEED; $refusals refusals; $((web_boots + db_boots - 2)) boots after crashes;" \
+    "$known_lost of $stored writes to the TPM lost with nodes"

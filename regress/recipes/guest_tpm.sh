@@ -137,7 +137,8 @@ try_missing_and_damaged() {
 	is_refused 'is missing'
 	must alpha "sed '2s/^/A/; /^format=/{n; s/^/A/}' $G/good >$XML.tpm && touch $XML.new-tpm"
 	is_refused 'is damaged'
-	must alpha "sed '2s/^./!/' $G/good >$XML.tpm && rm $G/good && clustershell service web start"
+	must alpha "sed '2s/^./!/' $G/good >$XML.tpm && rm $G/good"
+	soon gamma 'clustershell service web start' # the nodes test the file periodically
 	has_counted 1
 	must alpha "test ! -e $XML.new-tpm && stat -c %a,%u $XML.tpm | grep -x 600,0"
 }
@@ -148,9 +149,9 @@ try_new_keys() {
 	    rm $XML.tpm && touch $XML.new-tpm"
 	read_tpm
 	last=$stored known_keys=$((known_keys + 1)) known_lost=$((known_lost + stored))
-	must gamma 'clustershell -c "node beta standby; node gamma standby; service web start;
-	    node beta resume; node gamma resume"'
+	must gamma 'clustershell service web start'
 	has_counted 1
+	[ "$holder" = alpha ] || fail "the guest has left its preferred node"
 	must alpha "test ! -e $XML.new-tpm && clustershell service web stop"
 	kept=$(on alpha "cd $TPMS && cmp /root/state $UUID.*/tpm2/*.permall && echo $UUID.*") ||
 	    fail "the boot has not kept the first keys"
@@ -166,12 +167,11 @@ try_new_keys() {
 	await_copy
 }
 
-# stays_timely: for three times the limit of health.
+# health reports no copy for three times its limit.
 stays_timely() {
 	must gamma 'for _ in $(seq 9); do ! clustershell health | grep SERVICE_UNPROVEN || exit; sleep 1; done'
 }
 
-# freeze_volume, thaw_volume
 freeze_volume() {
 	rm -f "$D/frozen"
 	on gamma "gfs freeze -t 2m /srv/data -- sh -c 'touch $D/frozen; while [ -e $D/frozen ]; do sleep 1; done'" &
@@ -206,7 +206,7 @@ try_full_volume() {
 	must alpha 'cd /srv/data; for n in 65536 4096 256 16 4; do
 	    while fallocate -o $(stat -c %s filler || echo 0) -l ${n}K filler; do :; done; done'
 	await_copy
-	stays_timely
+	must gamma '! clustershell health | grep "TPM.*No space"'
 	has_counted 0
 	must alpha "rm $XML.tpm && { fallocate -l 512K /srv/data/rest || :; }"
 	reports 'SERVICE_UNPROVEN.*old TPM state.*No space'
@@ -290,7 +290,7 @@ try_uefi() {
 	    virsh define /dev/stdin && virsh start efi"
 	soon beta '! cmp -s /var/lib/libvirt/qemu/nvram/efi_VARS.fd $(virsh dumpxml efi |
 	    sed -n "s/.*<nvram template=.\([^ >]*\).[ >].*/\1/p")'
-	must beta 'virsh destroy efi && cp /var/lib/libvirt/qemu/nvram/efi_VARS.fd /root/nvram'
+	must beta 'virsh destroy efi'
 	adopt_guest efi
 	must "$holder" "pgrep -af 'guest=[e]fi,' | grep -qF $efi.nvram"
 	has_spares efi

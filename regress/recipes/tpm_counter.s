@@ -2,19 +2,22 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # The guest of counter.s, which also counts in the NV index 0x01000001 of a TPM 2.0
-# of the model tpm-tis.  The second sector of its disk has five more counters:
+# of the model tpm-tis.  The second sector of its disk has six more counters:
 #   stored  the last value that the TPM has confirmed
 #   keys    boots at which the TPM lacked the index; more than 1 means new keys
 #   lost    the sum of the writes that the TPM has lacked at a boot
 #   errors  failed commands, and reads of another value than the last one
 #   found   the TPM's value at the last boot
+#   code    the last error code of the TPM, in the TPM's order of bytes
 # The guest only reads its TPM while the third byte of the third sector is not 0.
-# It needs <domain type='qemu'>, which checks no segment limits.
+# SeaBIOS disables the TPM for a boot if one of its own commands fails or times out.
+# The guest needs <domain type='qemu'>, which checks no segment limits.
 
 	.code16
 	ticks = 0x8000; boots = 0x8004; shutdowns = 0x8008; stale = 0x800c
 	stored = 0x8010; keys = 0x8014; lost = 0x8018; errors = 0x801c
-	found = 0x8020; request = 0x8200; idle = 0x8202
+	found = 0x8020; code = 0x8024
+	request = 0x8200; idle = 0x8202
 	reply = 0x8400; result = reply + 6; value = reply + 16
 	PM_STATUS = 0x600; PM_ENABLE = 0x602; PM_CONTROL = 0x604
 	POWER_BUTTON = 0x100; POWER_OFF = 0x2000
@@ -111,11 +114,14 @@ send:	mov	$TIS, %edx
 	inc	%bx
 	testb	$HAS_DATA, STATUS(%edx)
 	jnz	1b
-	cmpl	$0, result
-	ret
+	mov	result, %eax
+	test	%eax, %eax
+	jz	1f
+	mov	%eax, code
+1:	ret
 
-	.macro	header size, code
-	.byte	0x80, 2, 0, 0, 0, \size, 0, 0, 1, \code
+	.macro	header size, command
+	.byte	0x80, 2, 0, 0, 0, \size, 0, 0, 1, \command
 	.byte	0x40, 0, 0, 1		# the owner
 	.endm
 	.macro	index

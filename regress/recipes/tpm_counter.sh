@@ -29,14 +29,15 @@ add_tpm_guest() {
 
 # read_tpm [GUEST]: sets the counters of tpm_counter.s.
 read_tpm() {
-	on gamma "$(print_reader "${1:-web}" 36) -v -w36" >"$D/counters" || fail "gamma cannot read the guest's disk"
-	read -r _ _ _ _ stored keys lost errors found <"$D/counters"
+	on gamma "$(print_reader "${1:-web}" 40) -v -w40" >"$D/counters" || fail "gamma cannot read the guest's disk"
+	read -r _ _ _ _ stored keys lost errors found code <"$D/counters"
 }
 
 # has_tpm [GUEST]: the TPM works, and has the known keys and all writes.
 has_tpm() {
 	read_tpm "$@"
-	[ "$errors" = 0 ] || fail "the TPM has failed $errors commands, or has gone back while the guest ran"
+	[ "$errors" = 0 ] ||
+	    fail "the TPM has given $errors wrong answers; its last error is $(printf %#x $((code >> 24 | code >> 8 & 0xff00)))"
 	[ "$keys" = "$known_keys" ] || fail "the guest has had $keys TPMs, and not $known_keys"
 	[ "$lost" = "$known_lost" ] || fail "the TPM has lost $((lost - known_lost)) writes"
 }
