@@ -44,15 +44,16 @@ try_old_spare() {
 try_tpm() {
 	make_tpm_guest www
 	must alpha 'touch /srv/data/www/xml.new-tpm'
-	edit_config '$a \  www: {guest: /srv/data/www/xml, volumes: [data], nodes: [beta, alpha, gamma]}'
-	is_writing gamma www 1
-	reports 'SERVICE_UNREADY.*TPM cannot run on beta'
-	on beta 'clustershell health'
-	refused gamma 'clustershell service www move beta' TPM
-	soon gamma 'clustershell service www move gamma'
-	must gamma 'clustershell service www move alpha'
+	must gamma "echo '  www: {guest: /srv/data/www/xml, volumes: [data]}' >>/etc/cluster/cluster.yaml"
+	refused gamma 'clustershell reload' 'beta.*TPM'
+	edit_config '/www:/s/}/, nodes: [alpha, gamma]}/'
 	is_writing gamma www 1
 	has_tpm www
+	must alpha "cp $XML $D/good && sed -i \"s,</devices>,<tpm><backend type='emulator' version='2.0'/></tpm>&,\" $XML &&
+	    touch $XML.new-tpm"
+	reports 'SERVICE_UNREADY.*TPM cannot run on beta'
+	refused gamma 'clustershell service web move beta' TPM
+	must alpha "cp $D/good $XML && rm $XML.new-tpm"
 	must gamma 'clustershell service www stop'
 	edit_config '/www:/d'
 }
