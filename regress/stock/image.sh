@@ -34,14 +34,18 @@ install_debian() {
 	run_in_root root "eatmydata apt-get install -y '?priority(important)' \
 	    linux-image-amd64 openssh-server dbus libpam-systemd systemd-timesyncd \
 	    apparmor bridge-utils open-iscsi postgresql \
-	    libvirt-daemon-system qemu-system-x86 qemu-utils virtinst"
+	    libvirt-daemon-system qemu-system-x86 qemu-utils virtinst swtpm swtpm-tools"
+}
+
+print_libraries() {
+	for _package in "$DIR"/builder/*/build/deb/clusterd_*.deb; do
+		dpkg-deb -f "$_package" Depends
+	done | sort -u | paste -s -d ,
 }
 
 # The machines have no route to a mirror, so the disk has our libraries.
 install_libraries() {
-	for _package in "$DIR"/builder/*/build/deb/clusterd_*.deb; do
-		run_in_root root "apt-get satisfy -y '$(dpkg-deb -f "$_package" Depends)'"
-	done
+	run_in_root root "apt-get satisfy -y '$(print_libraries)'"
 }
 
 # Root has one key for all machines, and so has the client.
@@ -82,7 +86,7 @@ write_disk() (
 	: >etc/machine-id
 	rm -f var/lib/dbus/machine-id etc/hostname var/cache/apt/archives/*.deb
 	# A hundred profiles for desktop programs would double the time of the first boot.
-	find etc/apparmor.d -maxdepth 1 -type f ! -name '*libvirt*' -delete
+	find etc/apparmor.d -maxdepth 1 -type f ! -name '*libvirt*' ! -name '*swtpm*' -delete
 	rm -f "$DIR/base.img"
 	mkfs.ext4 -q -d . "$DIR/base.img" 8G
 )

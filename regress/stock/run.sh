@@ -32,7 +32,7 @@ backup guest restore_guest
 reboot backup reboot_node
 power-cut reboot fail_guest_over 2
 array-reboot power-cut reboot_array
-cold-boot array-reboot boot_cold
+cold-boot guest boot_cold
 old-install array install_package old
 old-create old-install create_cluster
 old-database old-create add_database
@@ -60,7 +60,7 @@ build_once() {
 	[ "$(cat "$DIR/built/$name" 2>/dev/null)" != "$version" ] || return 0
 	echo "building: $name"
 	for result in "$DIR/built/$name" passed/*; do
-		[ "$result $name" = 'passed/boot new-package' ] || rm -rf "$result"
+		[ "$result ${name#*-}" = 'passed/boot package' ] || rm -rf "$result"
 	done
 	run_logged "$name" "$@"
 	if [ $status != 0 ]; then
@@ -71,14 +71,17 @@ build_once() {
 	echo "$version" >"$DIR/built/$name"
 }
 
+# build_all [STEP...]
 build_all() {
 	commit=$(git -C "$SRC" rev-parse HEAD) || exit 1
 	recipe=$(cd "$SRC/regress/stock" && cat image.sh first_boot array_init | cksum)
 	build_once roots 1 build_roots
 	build_once debian "$recipe" install_debian
-	build_once old-package $OLD build_package old $OLD
+	case " ${*:-old-install} " in
+	*' old-install '*) build_once old-package $OLD build_package old $OLD ;;
+	esac
 	build_once new-package "$commit" build_package new "$commit"
-	recipe="$recipe $(dpkg-deb -f "$DIR"/builder/new/build/deb/clusterd_*.deb Depends)"
+	recipe="$recipe $(print_libraries)"
 	build_once libraries "$recipe" install_libraries
 	build_once disk "$recipe" write_disk
 }
@@ -124,7 +127,7 @@ fi
 
 trap '[ -n "${KEEP:-}" ] || remove_machines' EXIT
 trap 'exit 1' INT TERM
-build_all
+build_all "$@"
 passed=0 failed=0 skipped=0 current=''
 while read -r name earlier command; do
 	case " ${*:-$name} " in *" $name "*) ;; *) continue ;; esac

@@ -238,16 +238,32 @@ reboot_array() {
 	must "$NODES" 'pgrep -x -F /run/mount.pid mount.gfs'
 }
 
+# The array boots 300 seconds after the nodes' first login.  By default, open-iscsi
+# gives up after 120.  Root's ssh alone proves too little, since it ignores /run/nologin.
 boot_cold() {
+	judge_guest beta 1
 	commit_row
 	# shellcheck disable=SC2086 # several names
 	cut_power $MACHINES
-	for machine in $MACHINES; do
+	step "the nodes boot"
+	for machine in $NODES witness; do
 		power_on "$machine"
 	done
+	for unit in systemd-user-sessions clusterd; do
+		soon "$NODES" "systemctl is-active $unit"
+	done
+	step "users can log in, and clusterd runs"
+	soon "$NODES" 'began=$(systemctl show -P ExecMainStartTimestampMonotonic open-iscsi) &&
+	    [ "$began" -gt 0 ] && [ "$(cut -d . -f 1 /proc/uptime)" -gt $((began / 1000000 + 300)) ]'
+	must "$NODES" "! test -e /run/nologin && ! test -e $DISK && clustershell status"
+	step "the array boots"
+	power_on array
+	soon "$NODES" 'grep -x hello /srv/data/file'
+	step "the volume is mounted"
 	judge_database
+	step "the database answers"
 	move_service web alpha
-	judge_guest alpha 4
+	judge_guest alpha 2
 	judge_cluster
 }
 
