@@ -58,18 +58,18 @@ write_keys() {
 	cp "$DIR/known_hosts" root/.ssh
 }
 
-# The guest writes every 4 seconds, because each write is emulated twice.
-write_guest() {
+# assemble_guest SOURCE IMAGE: it writes every 4 seconds, because each write is emulated twice.
+assemble_guest() {
 	# shellcheck disable=SC2016 # the assembler's constants
-	sed 's/$5, %cx/$73, %cx/' "$SRC/regress/recipes/counter.s" | as --32 -o "$DIR/sector.o"
-	objcopy -O binary -j .text "$DIR/sector.o" root/web.img
-	truncate -s 1M root/web.img
+	sed 's/$5, %cx/$73, %cx/' "$SRC/regress/recipes/$1" | as --32 -o "$DIR/sector.o"
+	objcopy -O binary -j .text "$DIR/sector.o" "$2"
+	truncate -s 1M "$2"
 }
 
 write_disk() (
 	cd "$DIR/root" || exit
 	write_keys
-	write_guest
+	assemble_guest counter.s root/web.img
 	install "$SRC/regress/stock/first_boot" "$SRC/regress/stock/array_init" usr/local/sbin
 	cat >etc/systemd/system/first-boot.service <<-EOF
 	[Unit]

@@ -33,6 +33,8 @@ reboot backup reboot_node
 power-cut reboot fail_guest_over 2
 array-reboot power-cut reboot_array
 cold-boot guest boot_cold
+tpm-adopt create adopt_tpm_guest
+tpm tpm-adopt move_tpm_guest
 old-install array install_package old
 old-create old-install create_cluster
 old-database old-create add_database

@@ -57,18 +57,16 @@ judge_database() {
 	commit_row
 }
 
-# read_guest NODE: sets the counters of counter.s.
+# read_guest NODE: sets the counters of counter.s and tpm_counter.s.
 read_guest() {
 	soon "$1" 'qemu-img dd -U bs=512 count=2 if=/srv/data/web/disk of=/run/sectors &&
-	    od -An -tu4 -j512 -N16 /run/sectors'
-	read -r ticks boots _ stale <said
+	    od -An -tu4 -w32 -j512 -N32 /run/sectors'
+	read -r ticks boots _ stale stored keys lost errors <said
 	[ "$stale" = 0 ] || fail "the guest has found $stale stale sectors"
 }
 
-# judge_guest NODE BOOTS: the guest writes there, under AppArmor, and has lost no write.
-judge_guest() {
-	soon "$1" "clustershell service web | grep -E 'running +$1'"
-	must "$1" 'grep "^libvirt-.*(enforce)" /proc/$(pgrep qemu-system)/attr/current'
+# await_write NODE: the guest has lost no write, and makes another.
+await_write() {
 	read_guest "$1"
 	[ "$ticks" -ge "$(cat state/ticks)" ] || fail "the guest has lost writes"
 	_first=$ticks _end=$(($(date +%s) + PATIENCE))
@@ -77,8 +75,30 @@ judge_guest() {
 		sleep "$POLL"
 		read_guest "$1"
 	done
-	[ "$boots" = "$2" ] || fail "the guest has booted $boots times, and not $2"
 	echo "$ticks" >state/ticks
+}
+
+# judge_guest NODE BOOTS: the guest writes there, under AppArmor, and has lost no write.
+judge_guest() {
+	soon "$1" "clustershell service web | grep -E 'running +$1'"
+	must "$1" 'grep "^libvirt-.*(enforce)" /proc/$(pgrep qemu-system)/attr/current'
+	await_write "$1"
+	[ "$boots" = "$2" ] || fail "the guest has booted $boots times, and not $2"
+}
+
+# judge_tpm NODE BOOTS: the guest has its first TPM with all writes, and swtpm is confined.
+judge_tpm() {
+	judge_guest "$1" "$2"
+	step "$1: $boots boots, $stored writes to the TPM"
+	[ "$keys $lost $errors $stored" = "1 0 0 $ticks" ] ||
+	    fail "the guest has seen $keys TPMs, $lost lost writes, $errors errors, and $stored of $ticks writes"
+	must "$1" 'grep "^libvirt-.*(enforce)" /proc/$(pgrep -x swtpm)/attr/current'
+}
+
+# judge_apparmor NODES
+judge_apparmor() {
+	must "$1" 'journalctl -b >/run/journal && grep -q "apparmor=.STATUS.*libvirt-" /run/journal &&
+	    ! grep "apparmor=.DENIED" /run/journal'
 }
 
 # move_service NAME NODE
@@ -175,11 +195,56 @@ add_guest() {
 	judge_cluster
 }
 
+# The guest makes its keys before the adoption.  tpm_counter.s cannot run under KVM.
+adopt_tpm_guest() {
+	assemble_guest tpm_counter.s tpm.img
+	run_ssh alpha 'cat >web.img' <tpm.img
+	read_blocks 'Run a virtual machine as a service'
+	sed -i 's/--import/& --virt-type qemu --tpm emulator,model=tpm-tis,version=2.0/' todo/*
+	for _ in packages logins installation; do
+		example
+	done
+	must alpha 'virsh start web'
+	echo 0 >state/ticks
+	await_write alpha
+	must alpha 'virsh shutdown web'
+	soon alpha 'virsh domstate web | grep "shut off"'
+	example
+	add_entry
+	example
+	judge_tpm beta 2
+}
+
 # The cluster's life.
+
+# alpha keeps an older state of the TPM, which its boot must not take.  The guest stands
+# still until the volume has its last write, since a power cut may lose a later one.
+move_tpm_guest() {
+	for node in alpha beta; do
+		move_service web $node
+		judge_tpm $node 2
+	done
+	judge_apparmor "$NODES"
+	signal_guests STOP
+	soon beta 'sed "1d; /^sum=/,\$d" /srv/data/web.xml.tpm | base64 -d |
+	    cmp - /var/lib/libvirt/swtpm/*/tpm2/tpm2-00.permall && sync /srv/data/web.xml.tpm'
+	step "beta loses its power"
+	cut_power beta
+	judge_tpm alpha 3
+	judge_apparmor alpha
+	power_on beta
+	judge_cluster
+}
+
+# install_script NAME: from the next block.
+install_script() {
+	take script
+	run_ssh beta "install /dev/stdin /usr/local/sbin/$1" <script
+}
 
 restore_guest() {
 	read_blocks 'Back up and restore a guest'
-	example
+	install_script guest-backup
 	cp state/ticks saved
 	example
 	judge_guest beta 1
@@ -187,6 +252,7 @@ restore_guest() {
 	move_service web beta
 	judge_guest beta 2
 	# The backup has only the first boot.
+	install_script guest-restore
 	example
 	cp saved state/ticks
 	move_service web beta
