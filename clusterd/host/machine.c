@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
+#include <sys/stat.h>
+
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -17,12 +19,26 @@ add_file(const char *path, char *buf, size_t len)
 	return n > 0 ? len + (size_t)n : len;
 }
 
+/*
+ * systemd mounts an id that lasts for one boot.  In an image's first boot it
+ * then stores that id and unmounts it, but leaves the file in /run.
+ */
+static bool
+has_transient_id(void)
+{
+	struct stat run, etc;
+
+	return stat("/run/machine-id", &run) == 0 &&
+	    stat("/etc/machine-id", &etc) == 0 && run.st_dev == etc.st_dev &&
+	    run.st_ino == etc.st_ino;
+}
+
 size_t
 machine_identity(char buf[MACHINE_MAX])
 {
 	size_t len = 0;
 
-	if (access("/run/machine-id", F_OK) == -1)
+	if (!has_transient_id())
 		len = add_file("/etc/machine-id", buf, len);
 	len = add_file("/sys/class/dmi/id/product_uuid", buf, len);
 	return len < 32 ? 0 : len;

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: ISC */
 /* Copyright (c) 2026 The clusterd authors */
 
-/* Tests the detection of virtual machines by processor flags and DMI data. */
+/* Tests a machine's identity, and the detection of virtual machines. */
 
+#include <sys/mount.h>
 #include <sys/stat.h>
 
 #include <atf-c.h>
+#include <sched.h>
 
 #include "host/machine.h"
 
@@ -41,8 +43,31 @@ ATF_TC_BODY(is_virtual, tc)
 	ATF_CHECK(machine_is_virtual("m"));
 }
 
+ATF_TC_WITHOUT_HEAD(first_boot);
+ATF_TC_BODY(first_boot, tc)
+{
+	uint32_t transient, stored;
+
+	if (unshare(CLONE_NEWNS) == -1 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == -1)
+		atf_tc_skip("a mount namespace needs root");
+	ATF_REQUIRE_EQ(0, mount("run", "/run", "tmpfs", 0, NULL));
+	ATF_REQUIRE_EQ(0, mount("etc", "/etc", "tmpfs", 0, NULL));
+	transient = machine_number();
+	atf_utils_create_file("/etc/machine-id", "%032d\n", 1);
+	stored = machine_number();
+	ATF_CHECK(stored != transient);
+
+	atf_utils_create_file("/run/machine-id", "%032d\n", 1);
+	ATF_CHECK_EQ(stored, machine_number());
+	ATF_REQUIRE_EQ(0,
+	    mount("/run/machine-id", "/etc/machine-id", NULL, MS_BIND, NULL));
+	ATF_CHECK_EQ(transient, machine_number());
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, first_boot);
 	ATF_TP_ADD_TC(tp, is_virtual);
 	return atf_no_error();
 }
