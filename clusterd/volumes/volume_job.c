@@ -204,6 +204,7 @@ bool
 job_reap(struct job *j, char error[VOLUME_TEXT])
 {
 	char text[1024];
+	bool continues = false;
 	ssize_t n;
 	int status;
 
@@ -216,8 +217,16 @@ job_reap(struct job *j, char error[VOLUME_TEXT])
 	    (n = recv(j->out, text, sizeof(text) - 1, MSG_DONTWAIT)) > 0) {
 		text[n] = '\0';
 		text[strcspn(text, "\n")] = '\0';
-		if (text[0] != '\0')
+		if (continues)
+			(void)strlcat(error, text, VOLUME_TEXT);
+		else if (text[0] != '\0')
 			(void)strlcpy(error, text, VOLUME_TEXT);
+		/*
+		 * warnx(3) writes the program's name apart, which we omit.
+		 * From glibc 2.37 on, the rest comes in pieces of 128 bytes.
+		 */
+		continues = strlen(text) == (size_t)n &&
+		    (continues || strchr(text, ' ') != text + n - 1);
 	}
 	close(j->out);
 	j->pid = 0;

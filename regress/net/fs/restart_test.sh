@@ -108,7 +108,28 @@ refused_body() {
 }
 refused_cleanup() { cleanup; }
 
+# From version 2.37 on, glibc writes a long message of warnx(3) in pieces.
+atf_test_case long_message cleanup
+long_message_head() { needs 300 mkfs.gfs2; }
+long_message_body() {
+	up restart-message -n 1 --detect wan && lab mount alpha || atf_fail "no volume"
+	stop_daemon alpha
+	cat >"$D/helper" <<-'EOF'
+	#!/bin/sh
+	for piece in 'mount.gfs: ' 'the fact, the ca' 'use: ' 'the remedy' '\n'; do
+		printf "$piece"
+	done >&2
+	exit 32
+	EOF
+	chmod 755 "$D/helper"
+	atf_check "$L" sh alpha -- mount --bind "$D/helper" "$O/sbin/mount.gfs"
+	lab boot alpha
+	await_text alpha status 'yet: the fact, the cause: the remedy$'
+}
+long_message_cleanup() { cleanup; }
+
 atf_init_test_cases() {
+	atf_add_test_case long_message
 	atf_add_test_case again
 	atf_add_test_case refused
 }
