@@ -474,6 +474,16 @@ check_losses(struct sim *s)
 		sim_fail(s, INV_OUTAGE, "the absent array has cost quorum");
 }
 
+/* No node registers meanwhile (unfence.1), as when a quorum disk returns. */
+static bool
+is_changing_view(const struct sim_node *n)
+{
+	struct order_info order;
+
+	order_get(n->core->order, &order);
+	return order.wedged;
+}
+
 static void
 check_boots(struct sim *s)
 {
@@ -485,7 +495,8 @@ check_boots(struct sim *s)
 
 		if (s->now < h->power_at && count_quorate(s) > 0)
 			sim_fail(s, INV_OUTAGE, "quorum without n%u", i + 1);
-		if (!node_on(s, i) || !n->view.primary || !h->has_paths)
+		if (!node_on(s, i) || !n->view.primary || !h->has_paths ||
+		    is_changing_view(n))
 			h->unready_at = s->now;
 		else if (!unfence_done(n->core->unfence) &&
 		    s->now > h->unready_at + RETRY_TIME + AGENT_TIME)
