@@ -308,8 +308,7 @@ static const struct condition table[] = {
 	{ "SERVICE_UNPROVEN", SEV_ERROR, SCOPE_CLUSTER, check_service_unproven,
 	    "A member has not examined the units of a service for a minute. The "
 	    "state of the service may be out of date, and a failure would move "
-	    "nothing. For a guest it also means that a node could boot a disk "
-	    "which the guest has left, or an old state of its TPM; see "
+	    "nothing. Or a guest could boot with an old disk or TPM state; see "
 	    "clusterd-guest(8).",
 	    { "The node's process \"services\" cannot start, or hangs.",
 		"systemd does not answer there.",
