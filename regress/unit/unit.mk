@@ -28,7 +28,8 @@ SHELL_TEST_LIBS := $(O)/regress/unit/shell.a $(TEST_LIBS) -lreadline -lexpat
 $(call prog,regress/rig/net/parse_command,regress/rig/net/parse_command.c clusterd/base/log.c,$(SHELL_TEST_LIBS))
 $(O)/regress/lint/commands_test $(O)/regress/net/compat/oldtools_test: \
     | $(O)/regress/rig/net/parse_command
-$(O)/regress/net/kernel/carrier_kernel_test: | $(O)/regress/unit/daemon/carrier_test
+$(O)/regress/net/kernel/carrier_kernel_test: \
+    | $(if $(MISSING),,$(O)/regress/unit/daemon/carrier_test)
 $(call tests,regress/unit/shell,$(SHELL_TEST_LIBS))
 $(call tests,regress/unit/kdlm,$(O)/regress/unit/kdlm.a $(TEST_LIBS))
 $(call tests,regress/unit/libdlm,$(O)/regress/unit/libdlm.a $(TEST_LIBS))

@@ -112,7 +112,9 @@ refused_cleanup() { cleanup; }
 atf_test_case long_message cleanup
 long_message_head() { needs 300 mkfs.gfs2; }
 long_message_body() {
-	up restart-message -n 1 --detect wan && lab mount alpha || atf_fail "no volume"
+	up restart-message -n 1 --detect wan
+	quorate
+	lab mount alpha || atf_fail "no volume"
 	stop_daemon alpha
 	cat >"$D/helper" <<-'EOF'
 	#!/bin/sh
