@@ -48,6 +48,7 @@ write_mocks() {
 }
 
 # write_xml [DEVICES [ELEMENTS]]
+# shellcheck disable=SC2120 # the tests pass them
 write_xml() {
 	cat >"$XML" <<-EOF
 	<?xml version='1.0'?>
