@@ -3,11 +3,11 @@
 #
 # Reads the output of `kyua list`, the makefiles, and then the tests.  Prints each case
 # that is never registered or whose program kyua does not list, and each variable that
-# a case needs and no make target sets.
+# a case needs and no make target sets, nor a test that runs the program itself.
 
 function require_variable(name) {
 	if (index(makefiles, name "=") == 0)
-		print FILENAME ": a case does not run without " name ", which no target sets"
+		needed[program " " name] = FILENAME ": a case does not run without " name
 }
 
 FILENAME == "-" {
@@ -47,7 +47,14 @@ match($0, /atf_tc_skip\("[A-Z_]+=/) || (registering && match($0, /getenv\("[A-Z_
 	sub(/.*"/, "", name)
 	require_variable(name)
 }
+match($0, /[A-Z_]+=[^ ]+ \$O\/regress\/[^ ]+_test /) {
+	split(substr($0, RSTART, RLENGTH - 1), words, /=[^ ]+ \$O\/regress\//)
+	supplied[words[2] " " words[1]]
+}
 END {
+	for (key in needed)
+		if (!(key in supplied))
+			print needed[key] ", which no target sets"
 	for (name in defined)
 		if (!(name in registered) || !(defined[name] in listed))
 			print name ": kyua does not list it"
