@@ -155,7 +155,7 @@ MISSING	:= $(shell $(DEPS) -l)
 export PATH := $(PATH):/usr/sbin:/sbin
 
 # Warnings are errors in our own checks only: a newer compiler must not stop a user.
-WERROR	?= $(call wants,1,check check-% lint)
+WERROR	?= $(call wants,1,check check-% lint mutants)
 ifneq ($(WERROR),)
 export WERROR
 endif

@@ -13,11 +13,12 @@ define write_link_list
 endef
 
 # All bugs of MUTANTS that need no real mount, or those named in ONLY.
-# Planted copies have no comments, so FALLTHROUGH is missing from them.
+# Planted copies have no comments, so FALLTHROUGH is missing from them, and a bug may
+# remove the last use of a name.
 mutants: $(O)/regress/sim $(O)/regress/gfs/mount.a $(O)/build_version.o \
     $(foreach c,$(CATCHERS),$(O)/$(call catcher,$(c)))
 	$(foreach c,$(CATCHERS),$(call write_link_list,$(c)))
-	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS) -Wno-implicit-fallthrough' \
+	@JOBS='$(JOBS)' CC_CORE='$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(FUSE_CFLAGS) -Wno-implicit-fallthrough -Wno-unused' \
 	    MOUNT_OBJS='$(O)/regress/gfs/mount.a $(O)/build_version.o $(MOUNT_GFS_LIBS) -lbsd' \
 	    LD_SIM='$(CC) $(ALL_CFLAGS) -pie $(ALL_LDFLAGS)' \
 	    SIM_OBJS='$(strip $(LINK_regress/sim))' \
