@@ -46,7 +46,11 @@ live_body() {
 	    ' 1 alpha > gamma heartbeat: '
 	busy beta
 	capture alpha -c 200 --kind order >shown 2>end || { cat end; atf_fail "it ended badly"; }
-	shown ' order SEND: service groups, ' ' order ACK: epoch'
+	# A member delays its ACK, so any number of packets may pass without one.
+	for want in ' order SEND: service groups, ' ' order ACK: epoch'; do
+		capture alpha --kind order 2>end | grep -m 1 -e "$want" ||
+		    { cat end; atf_fail "not shown: $want"; }
+	done
 	capture alpha -c 500 >shown 2>end || { cat end; atf_fail "it ended badly"; }
 	! grep -E 'unreadable|unknown|late' shown || atf_fail "not all of it is read"
 
