@@ -40,7 +40,7 @@ is_unfinished() {
 }
 
 remove_files() {
-	rm -f "$xml" "$xml.nvram" "$xml.tpm" "$xml.tpm.new" && sync -d "${xml%/*}/"
+	rm -f "$xml" "$xml.nvram" "$xml.nvram.new" "$xml.tpm" "$xml.tpm.new" && sync -d "${xml%/*}/"
 }
 
 # libvirt writes <nvram> on one line, or omits it.
@@ -62,12 +62,16 @@ write_mark() {
 	    if is_unfinished; then mv -T "$mark.$host" "$mark"; else ln -T "$mark.$host" "$mark"; fi
 }
 
+copy_nvram() {
+	create_private "$xml.nvram.new" && cat "$nvram" >"$xml.nvram.new" && sync -d "$xml.nvram.new" &&
+	    mv -T "$xml.nvram.new" "$xml.nvram" && sync -d "${xml%/*}/"
+}
+
 # guest_adopt.1
 write_files() {
 	remove_files && create_private "$xml" || return
 	if [ -n "$nvram" ]; then
-		create_private "$xml.nvram" && cat "$nvram" >"$xml.nvram" && sync -d "$xml.nvram" &&
-		    print_adopted_xml
+		copy_nvram && print_adopted_xml
 	else
 		sed 1d "$mark"
 	fi >"$xml" || return
@@ -120,12 +124,18 @@ undefine_guest() {
 }
 
 # guest_adopt.3.  libvirt deletes the TPM when a guest without a definition ends, and then
-# only our copy has its keys.
+# only our copy has its keys.  So the adoption stands, with the last UEFI variables.
 has_run() {
 	_domains=$(list_domains) || exit
 	! printf '%s\n' "$_domains" | grep -q "^$uuid " || return 0
 	if [ "$(print_fact tpm)" = 2.0 ]; then
-		read_local_tpm || return
+		if is_missing "$TPMS/$uuid/$TPM_FILE"; then
+			[ ! -s "$nvram" ] || copy_nvram ||
+			    fail "$xml.nvram cannot be written: check the volume, and repeat the command"
+			return 1
+		fi
+		read_local_tpm ||
+		    fail "$TPMS/$uuid/$TPM_FILE cannot be read: check this node's disk, and repeat the command"
 		has_copy "$xml.tpm" || return 0
 	fi
 	[ -n "$nvram" ] && ! cmp -s "$nvram" "$xml.nvram"

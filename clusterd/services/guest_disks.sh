@@ -55,6 +55,8 @@ refuse_chain() {
 check_record() {
 	_disk=$(print_fact skipping | head -n 1) # guest_disks.5
 	[ -z "$_disk" ] || refuse_chain
+	_disk=$(print_fact unread | head -n 1)
+	[ -z "$_disk" ] || fail "the header of an image of $_disk cannot be read; see: health"
 	{ [ "$role" = holder ] && record=$(cat "$state/disks" 2>/dev/null); } ||
 	    read_record "$1" 0 || fail "$1.disks cannot be read: $why; if the XML names the guest's current disks, remove that file"
 	[ -n "$record" ] || return 0

@@ -83,6 +83,11 @@ write_copy() {
 	has_copy "$1"
 }
 
+# is_missing FILE: another error proves nothing.
+is_missing() {
+	! _why=$(stat -L -c '' "$1" 2>&1) && [ "${_why%No such file*}" != "$_why" ]
+}
+
 # check_tpm XML: guest_tpm.1; sets stored.
 check_tpm() {
 	stored=''
@@ -95,7 +100,7 @@ check_tpm() {
 	esac
 	[ "$role" != spare ] || return 0 # guest_ready.1
 	[ "$role" != holder ] || [ ! -e "$state/tpm" ] || return 0
-	if ! _why=$(stat -L -c '' "$1.tpm" 2>&1) && [ "${_why%No such file*}" != "$_why" ]; then
+	if is_missing "$1.tpm"; then
 		[ -e "$1.new-tpm" ] ||
 		    refuse $FLAWED "the TPM's state $1.tpm is missing: restore it; for a TPM with new keys, see clusterd-guest(8)"
 	elif ! read_stored_tpm "$1.tpm"; then
@@ -186,7 +191,8 @@ copy_tpm() {
 		! is_unit_running || sleep 1
 	done
 	# The target of a migration has the state, and its guest waits for our end.
-	has_changed && read_own_tpm || return 0
+	has_changed && ! has_move copied, || return 0
+	read_own_tpm || { report_late_copy "$1" "swtpm's file cannot be read" && return; }
 	until has_move copied, || save_tpm "$1" || ! stat -f .; do
 		sleep 1
 	done

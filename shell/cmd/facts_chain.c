@@ -10,6 +10,7 @@
  *              base that exists, or names an image as its own base.
  *   extended   The XML gives a base to an image that has none.  That is
  *              harmless after a pull, but not after a copy.
+ *   unread     A header cannot be read, so either may be true.
  *
  * The XML may name another file for a base that has been moved or copied.
  */
@@ -17,6 +18,7 @@
 #include <sys/stat.h>
 
 #include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -27,8 +29,11 @@ enum {
 	BASE_MAX = 1024 /* by qcow2's specification */
 };
 
-/* Sets the path of the image's base, or "".  Returns false if it is unknown. */
-static bool
+/*
+ * Sets the path of the image's base, or "".  Returns 1, or -1 after a read
+ * error, or 0 if root finds no qcow2 image there; qemu then judges the file.
+ */
+static int
 read_base(const char *image, char base[PATH_MAX + BASE_MAX])
 {
 	const int fd = open(image, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -38,16 +43,17 @@ read_base(const char *image, char base[PATH_MAX + BASE_MAX])
 		uint32_t len;
 	} header;
 	char name[BASE_MAX] = "";
+	ssize_t n;
 	bool known;
 
 	if (fd == -1)
-		return false;
-	known = pread(fd, &header, HEADER_LEN, 0) == HEADER_LEN &&
-	    memcmp(header.magic, "QFI\xfb", 4) == 0 &&
-	    (header.offset == 0 ||
-		(be32toh(header.len) < BASE_MAX &&
-		    pread(fd, name, be32toh(header.len),
-			(off_t)be64toh(header.offset)) != -1));
+		return errno == EIO ? -1 : 0;
+	n = pread(fd, &header, HEADER_LEN, 0);
+	known = n == HEADER_LEN && memcmp(header.magic, "QFI\xfb", 4) == 0 &&
+	    (header.offset == 0 || be32toh(header.len) < BASE_MAX);
+	if (known && header.offset != 0)
+		n = pread(fd, name, be32toh(header.len),
+		    (off_t)be64toh(header.offset));
 	close(fd);
 	/* A relative name begins at the image's folder. */
 	(void)snprintf(base, PATH_MAX + BASE_MAX, "%.*s%s",
@@ -55,7 +61,7 @@ read_base(const char *image, char base[PATH_MAX + BASE_MAX])
 		0 :
 		(int)(strrchr(image, '/') + 1 - image),
 	    image, name);
-	return known;
+	return n == -1 ? -1 : known;
 }
 
 static bool
@@ -92,12 +98,16 @@ facts_judge_chain(const struct facts_chain *c)
 	for (unsigned i = 0; i + 1 < c->n; i++) {
 		const struct facts_layer *image = &c->layers[i];
 		const bool is_last = c->layers[i + 1].is_end;
+		int found;
 
 		if (image->path[0] != '/')
 			continue;
 		if (strcmp(image->path, c->layers[i + 1].path) == 0)
 			return "skipping";
-		if (!image->is_qcow2 || !read_base(image->path, base))
+		found = image->is_qcow2 ? read_base(image->path, base) : 0;
+		if (found == -1)
+			return "unread";
+		if (found == 0)
 			continue;
 		if (base[0] != '\0' && (is_last || is_omitted(c, i, base)))
 			return "skipping";

@@ -18,7 +18,7 @@
  *   storage           any disk, medium, shared folder or nvram
  *   nvram             the file of UEFI's variables, or "default"
  *   transient         a disk whose writes libvirt discards
- *   skipping, extended   a disk with a wrong <backingStore>; see facts_chain.c
+ *   skipping, extended, unread   findings of facts_chain.c
  *   interface, network, port
  *
  * --guest-spare examines no image on the MOUNTs (guest_ready.1).  --guest-live

@@ -631,6 +631,12 @@ chains_body() {
 	EOF
 	has_called 0 create
 
+	# A header that cannot be read may name a base.
+	mkdir /run/unread
+	write_chain top ../unread end
+	sed -i "s|$VOLUME/../unread|/run/unread|; s|/top'|/moved'|" "$XML"
+	tests stopped 1 'header of an image of .*/moved cannot be read'
+
 	# A raw disk has the guest's data at that place.
 	write_chain middle end
 	sed -i s/qcow2/raw/ "$XML"

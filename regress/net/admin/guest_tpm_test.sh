@@ -184,6 +184,22 @@ copies_body() {
 	atf_check_equal last "$(print_slot 0)"
 }
 
+# The file becomes unreadable after the last periodic copy, which the mock of sleep awaits.
+atf_test_case last_read
+last_read_body() {
+	prepare_tpm
+	mkfifo wakes
+	printf '#!/bin/sh\ntouch %s/sleeps; cat %s/wakes\n' "$PWD" "$PWD" >bin/sleep
+	chmod 755 bin/sleep
+	boot_first
+	atf_check timeout 120 sh -c 'until [ -e sleeps ]; do command -p sleep 0.1; done'
+	rm "$LOCAL"
+	: >/proc/$MAINPID/cmdline
+	: >wakes
+	end_guest
+	atf_check -o match:"lacks the TPM's last changes" "$GUEST" flush web-1
+}
+
 # A write ends in the middle of a slot, as in a power loss.  The other slot may be torn too.
 atf_test_case torn_writes
 torn_writes_body() {
@@ -385,6 +401,22 @@ adopt_started_body() {
 	adopts
 }
 
+# After "undefine", a local state that cannot be read proves nothing.  If libvirt has
+# deleted it, the guest has run and ended, and the node has its last UEFI variables.
+atf_test_case adopt_ended
+adopt_ended_body() {
+	prepare_adopt
+	echo "rm defined $LOCAL; mkdir $LOCAL" >on.undefine
+	atf_check -s exit:1 -e match:'cannot be read.*repeat the command' "$GUEST" adopt web-1 "$FOLDER"
+	rmdir "$LOCAL"
+	set_local later
+	refuses_adoption 'has run meanwhile'
+
+	echo "rm -r defined $TPMS/$UUID; echo later >$NVRAM" >on.undefine
+	atf_check -o ignore -e match:'is adopted' "$GUEST" adopt web-1 "$FOLDER"
+	atf_check_equal 'later later' "$(cat "$XML.nvram") $(print_slot 0)"
+}
+
 # Each run is killed one call later, until a run completes.
 atf_test_case adopt_killed
 adopt_killed_body() {
@@ -416,10 +448,12 @@ atf_init_test_cases() {
 	atf_add_test_case boot
 	atf_add_test_case same_uuid
 	atf_add_test_case copies
+	atf_add_test_case last_read
 	atf_add_test_case torn_writes
 	atf_add_test_case holds
 	atf_add_test_case added
 	atf_add_test_case adopt
 	atf_add_test_case adopt_started
+	atf_add_test_case adopt_ended
 	atf_add_test_case adopt_killed
 }
