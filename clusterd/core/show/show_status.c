@@ -286,6 +286,17 @@ status_guests(const struct node *nd, struct advice *a)
 		(void)strlcpy(a->next, text, sizeof(a->next));
 }
 
+/* The fence of a member has no step, so it must not hide that of a lost node. */
+static unsigned
+rank_fence(const struct node *nd, const struct fencing_info *f)
+{
+	const struct view *v = member_view(nd->member);
+
+	if (!f->blocks)
+		return 0;
+	return v != NULL && view_find(v, f->node) != NULL ? 1 : 2;
+}
+
 static void
 status_fencing(struct show *s, struct advice *a)
 {
@@ -299,7 +310,8 @@ status_fencing(struct show *s, struct advice *a)
 	for (i = 0; fencing_info(s->nd->fencing, i, &f); i++) {
 		if (f.state == FS_DONE)
 			continue;
-		if (first.node == 0 || (f.blocks && !first.blocks)) {
+		if (first.node == 0 ||
+		    rank_fence(s->nd, &f) > rank_fence(s->nd, &first)) {
 			first = f;
 			at = i;
 		}
