@@ -77,6 +77,16 @@ first_screen_body() {
 	done
 }
 
+# The advice to queue, and the table of fences, would mislead without these limits.
+atf_test_case readme_limits
+readme_limits_body() {
+	tr -s ' \n' ' ' <$SRC/README.md >text
+	for limit in 'cache of the array that has no battery' 'only the plan finds a number' \
+	    'keeps its hanging guests' 'pulled cable, can need a reboot'; do
+		atf_check grep -q "$limit" text
+	done
+}
+
 atf_test_case release_notes
 release_notes_body() {
 	version=$(sed -n 's/^VERSION[[:space:]]*:= //p' $SRC/GNUmakefile)
@@ -189,6 +199,7 @@ atf_init_test_cases() {
 	atf_add_test_case targets
 	atf_add_test_case configuration
 	atf_add_test_case first_screen
+	atf_add_test_case readme_limits
 	atf_add_test_case release_notes
 	atf_add_test_case release_order
 	atf_add_test_case version_limits
