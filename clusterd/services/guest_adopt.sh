@@ -9,7 +9,8 @@
 #     and checked before libvirt loses its definition.
 # guest_adopt.2  Files are replaced only under this host's mark for that UUID, and only
 #     if no service has used them.
-# guest_adopt.3  If the guest has run since the copy, libvirt gets its definition back.
+# guest_adopt.3  If the guest has run since the copy, libvirt gets its definition back,
+#     unless libvirt has deleted the TPM.  Then only our copy has its keys, and stays.
 
 NVRAMS=/var/lib/libvirt/qemu/nvram
 
@@ -37,6 +38,10 @@ has_entry() {
 # guest_adopt.2.  A service's first look writes the record of disks.
 is_unfinished() {
 	[ -e "$mark" ] && [ ! -e "$xml.disks" ] && ! has_entry
+}
+
+is_repeated() {
+	is_unfinished && grep -q "<uuid>$uuid<" "$mark"
 }
 
 remove_files() {
@@ -94,9 +99,11 @@ examine_guest() {
 	_remedy="adopt the guest on the node where it last ran; if it has never run, start it once with virsh"
 	[ -z "$nvram" ] || [ -s "$nvram" ] || fail "the guest's UEFI variables $nvram are missing: $_remedy"
 	tpm=''
+	! is_repeated || [ ! -e "$xml.tpm" ] ||
+	    _remedy="$xml.tpm has the only keys, so do not start the guest: type virsh undefine --keep-nvram --keep-tpm $uuid, and repeat the command"
 	[ "$(print_fact tpm)" != 2.0 ] || read_local_tpm ||
 	    fail "the TPM's state $TPMS/$uuid/$TPM_FILE is missing: $_remedy"
-	! { is_unfinished && grep -q "<uuid>$uuid<" "$mark"; } || return 0
+	! is_repeated || return 0
 	for _file in "$xml" "$xml.nvram" "$xml.tpm" "$xml.disks"; do
 		[ ! -e "$_file" ] && [ ! -L "$_file" ] ||
 		    fail "$_file exists, and a service may use it: choose another folder, or move it away"
@@ -123,8 +130,7 @@ undefine_guest() {
 	fail "$name is not adopted, and stays defined in libvirt"
 }
 
-# guest_adopt.3.  libvirt deletes the TPM when a guest without a definition ends, and then
-# only our copy has its keys.  So the adoption stands, with the last UEFI variables.
+# guest_adopt.3.  libvirt deletes the TPM when a guest without a definition ends.
 has_run() {
 	_domains=$(list_domains) || exit
 	! printf '%s\n' "$_domains" | grep -q "^$uuid " || return 0
@@ -132,6 +138,7 @@ has_run() {
 		if is_missing "$TPMS/$uuid/$TPM_FILE"; then
 			[ ! -s "$nvram" ] || copy_nvram ||
 			    fail "$xml.nvram cannot be written: check the volume, and repeat the command"
+			echo "warning: $name has run meanwhile, and libvirt has deleted its TPM; $xml.tpm has the state from before that run" >&2
 			return 1
 		fi
 		read_local_tpm ||

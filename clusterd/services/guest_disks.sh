@@ -56,7 +56,7 @@ check_record() {
 	_disk=$(print_fact skipping | head -n 1) # guest_disks.5
 	[ -z "$_disk" ] || refuse_chain
 	_disk=$(print_fact unread | head -n 1)
-	[ -z "$_disk" ] || fail "the header of an image of $_disk cannot be read; see: health"
+	[ -z "$_disk" ] || fail "the header of an image of $_disk cannot be read: check its storage"
 	{ [ "$role" = holder ] && record=$(cat "$state/disks" 2>/dev/null); } ||
 	    read_record "$1" 0 || fail "$1.disks cannot be read: $why; if the XML names the guest's current disks, remove that file"
 	[ -n "$record" ] || return 0
@@ -143,8 +143,7 @@ record_change() {
 # await_record XML MOUNT...: after the end of qemu, until systemd's timeout.  The target
 # of a migration finds the change itself.
 await_record() {
-	[ ! -e "$state/uncopied" ] || has_move copied, ||
-	    echo "$1.tpm lacks the TPM's last changes, which are in $TPMS on this node; see clusterd-guest(8)"
+	[ ! -e "$state/uncopied" ] || has_move copied, || report_lost_copy "$1"
 	[ ! -e "$state/changed" ] ||
 	    printf 'the record lacks these disks of the guest:\n%s\n' "$(grep ^live= "$state/disks")"
 	while [ -e "$state/changed" ] && ! has_move copied, && has_volumes "$@"; do

@@ -144,6 +144,15 @@ report_late_copy() {
 	printf %s "the TPM's state is not yet in $1.tpm: $2" >"$state/uncopied"
 }
 
+# report_lost_copy XML: after a stop.  A local file that copy_tpm has refused may be older.
+report_lost_copy() {
+	if grep -q ': swtpm' "$state/uncopied"; then
+		echo "$1.tpm may lack the TPM's last changes, because swtpm's file was unusable: check this node's disk"
+	else
+		echo "$1.tpm lacks the TPM's last changes, which are in $TPMS on this node; see clusterd-guest(8)"
+	fi
+}
+
 # save_tpm XML: for copy_tpm, which has read the local state.
 save_tpm() {
 	[ -e "$state/uncopied" ] || report_late_copy "$1" "the volume or this node is slow"

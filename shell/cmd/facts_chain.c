@@ -29,6 +29,13 @@ enum {
 	BASE_MAX = 1024 /* by qcow2's specification */
 };
 
+/* Root may lack the rights of qemu's user, as on NFS. */
+static bool
+is_absent(int error)
+{
+	return error == ENOENT || error == ENOTDIR || error == EACCES;
+}
+
 /*
  * Sets the path of the image's base, or "".  Returns 1, or -1 after a read
  * error, or 0 if root finds no qcow2 image there; qemu then judges the file.
@@ -47,7 +54,7 @@ read_base(const char *image, char base[PATH_MAX + BASE_MAX])
 	bool known;
 
 	if (fd == -1)
-		return errno == EIO ? -1 : 0;
+		return is_absent(errno) ? 0 : -1;
 	n = pread(fd, &header, HEADER_LEN, 0);
 	known = n == HEADER_LEN && memcmp(header.magic, "QFI\xfb", 4) == 0 &&
 	    (header.offset == 0 || be32toh(header.len) < BASE_MAX);
@@ -71,14 +78,14 @@ has_same_name(const char *path, const char *other)
 	    strcmp(strrchr(path, '/'), strrchr(other, '/')) == 0;
 }
 
-/* Does the file exist, although no lower layer names it, or a copy of it? */
+/* May the file exist, although no lower layer names it, or a copy of it? */
 static bool
 is_omitted(const struct facts_chain *c, unsigned layer, const char *path)
 {
 	struct stat file, lower;
 
 	if (stat(path, &file) == -1)
-		return false;
+		return !is_absent(errno);
 	while (++layer < c->n)
 		if (stat(c->layers[layer].path, &lower) == 0 &&
 		    lower.st_size == file.st_size &&

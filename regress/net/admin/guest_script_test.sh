@@ -607,6 +607,8 @@ chains_body() {
 	make_image moved /gone/base
 	cp "$VOLUME/base" /run/base
 	make_image copied /run/base
+	ln -s loop /run/loop # an error other than ENOENT
+	make_image looping /run/loop
 	while read -r status layers; do
 		# shellcheck disable=SC2086 # the layers
 		write_chain $layers
@@ -628,6 +630,7 @@ chains_body() {
 	15 top middle end
 	15 moved end
 	15 base base end
+	15 looping base end
 	EOF
 	has_called 0 create
 

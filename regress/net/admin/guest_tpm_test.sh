@@ -197,7 +197,7 @@ last_read_body() {
 	: >/proc/$MAINPID/cmdline
 	: >wakes
 	end_guest
-	atf_check -o match:"lacks the TPM's last changes" "$GUEST" flush web-1
+	atf_check -o match:"may lack the TPM's last changes, because swtpm" "$GUEST" flush web-1
 }
 
 # A write ends in the middle of a slot, as in a power loss.  The other slot may be torn too.
@@ -413,8 +413,19 @@ adopt_ended_body() {
 	refuses_adoption 'has run meanwhile'
 
 	echo "rm -r defined $TPMS/$UUID; echo later >$NVRAM" >on.undefine
-	atf_check -o ignore -e match:'is adopted' "$GUEST" adopt web-1 "$FOLDER"
+	atf_check -o ignore -e match:'from before that run' "$GUEST" adopt web-1 "$FOLDER"
 	atf_check_equal 'later later' "$(cat "$XML.nvram") $(print_slot 0)"
+
+	# The guest ends just before libvirt gets its definition back.
+	rm "$FOLDER"/*
+	define_guest
+	echo 'rm defined; echo running >state' >on.undefine
+	echo "cp \"\$2\" defined; rm -r $TPMS/$UUID; echo 'shut off' >state" >on.define
+	refuses_adoption 'has run meanwhile'
+	refuses_adoption 'has the only keys.*virsh undefine --keep-nvram --keep-tpm'
+	rm defined
+	atf_check -o ignore -e match:'is adopted' "$GUEST" adopt web-1 "$FOLDER"
+	atf_check_equal keys "$(print_slot 0)"
 }
 
 # Each run is killed one call later, until a run completes.
