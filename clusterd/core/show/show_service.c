@@ -486,7 +486,7 @@ find_holder_obstacle(const struct show *s, const struct survey *v,
 		append_error(s, r, text);
 	else if (r->reason == REASON_ABORT_HANGS)
 		(void)snprintf(text, LONG,
-		    "on %s, %s; repair the first link, or end the guest with: service %s stop",
+		    "on %s, %s; start libvirt, or repair the first link; or kill the guest with: service %s stop",
 		    show_name(s->nd, v->place.holder->node), r->obstacle,
 		    v->entry->name);
 	else if (r->state == SERVICE_RUNNING && v->wish.pause == PAUSE_NONE &&
