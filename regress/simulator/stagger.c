@@ -294,6 +294,22 @@ is_complete(const struct sim *s)
 	return chk_view_settled(s) && s->fences == 0;
 }
 
+/* The plan is for a working cluster; for a new key, see fencing_key.1. */
+static bool
+has_old_keys(struct sim *s)
+{
+	bool old = true;
+
+	for (unsigned i = 0; i < s->n; i++) {
+		struct host *h = &s->stagger->hosts[i];
+
+		if (!node_on(s, i) || !unfence_done(s->nodes[i].core->unfence))
+			h->unready_at = s->now;
+		old &= s->now > h->unready_at + 3 * s->conf->heartbeat_us;
+	}
+	return old;
+}
+
 /* A run with a short failure timeout has shorter outages. */
 static uint64_t
 draw_delay(struct sim *s, uint64_t most)
@@ -610,7 +626,8 @@ chk_stagger(struct sim *s)
 	if (g == NULL)
 		return;
 	/* An unfinished command of the operator would count as a cost. */
-	if (g->stage == RUNNING && s->op_client == 0 && is_complete(s))
+	if (g->stage == RUNNING && has_old_keys(s) && s->op_client == 0 &&
+	    is_complete(s))
 		begin_outage(s);
 	else if (g->stage == RUNNING && s->now > START_TIME)
 		sim_fail(s, INV_LIVE_VIEW, "the cluster does not form");
