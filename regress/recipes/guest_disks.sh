@@ -111,6 +111,38 @@ try_pivot_and_stop() {
 	has_booted 1
 }
 
+# undo_by_xml SCRIPT PATTERN: the guide's "edit", for a change since the last boot.
+undo_by_xml() {
+	must gamma "clustershell service web stop && sed -i \"$1\" $XML"
+	refused gamma "clusterd-guest check web $XML" "$2"
+	must gamma "rm $XML.disks"
+	soon gamma 'clustershell service web start'
+	booted=$((booted + 1))
+	has_booted 0
+}
+
+try_attached_disk() {
+	add="s,</devices>,\\n<disk type='file'><source file='$G/extra'/><target dev='sda' bus='scsi'/></disk>\\n&,"
+	must gamma "cp $XML $D/good && truncate -s 1M $G/extra && clustershell service web stop &&
+	    sed -i \"s,<memballoon,<controller type='scsi' model='virtio-scsi'/>&,\" $XML &&
+	    clustershell service web start"
+	booted=$((booted + 1))
+	has_booted 0
+	must "$holder" "chown libvirt-qemu $G/extra && virsh attach-disk web $G/extra sda --targetbus scsi &&
+	    sed -i \"$add\" $XML"
+	soon "$holder" "grep -x live=$G/extra $XML.disks"
+	undo_by_xml '/extra/d' 'has written to .*/extra'
+
+	must gamma "clustershell service web stop && sed -i \"$add\" $XML && clustershell service web start"
+	booted=$((booted + 1))
+	has_booted 0
+	must "$holder" "virsh detach-disk web sda && sed -i /extra/d $XML"
+	soon "$holder" "grep -x left=$G/extra $XML.disks"
+	undo_by_xml "$add" 'has left .*/extra'
+	must gamma "clustershell service web stop && cp $D/good $XML && rm $G/extra $XML.disks"
+	soon gamma 'clustershell service web start'
+}
+
 try_unwritten() {
 	has_record disk
 	must alpha "chattr +i $XML.disks && rm -f $G/top &&
@@ -135,6 +167,9 @@ try_linked_clone() {
 	commit_snapshot
 	name_image disk
 	must gamma "stat -c %U $G/base | grep -x root"
+	must gamma "clustershell service web stop && qemu-img rebase -b '' $G/disk && rm $G/base &&
+	    clustershell service web start"
+	has_booted 1
 }
 
 # Each form of a new dump passes.  The XML is the running guest's dump afterwards.
