@@ -135,7 +135,9 @@ try_transient() {
 	add_device "<disk type='file'><source file='$G/scratch'/><target dev='vdb'/><transient/></disk>"
 	restart_guest
 	reports 'SERVICE_.*neither fail over nor migrate'
-	refused gamma 'clustershell service web move beta' transient
+	# A node that has not yet read the new XML may have won the guest.
+	other=$(echo "$NODES" | tr ' ' '\n' | grep -vx -m 1 "$holder")
+	refused gamma "clustershell service web move $other" transient
 	restore_xml
 	restart_guest
 	is_healthy
@@ -226,6 +228,24 @@ try_silent_disks() {
 		move_ends 1 'does not answer'
 		has_stayed
 	done
+}
+
+# The disk falls silent just before libvirt opens the image, for longer than any call's timeout.
+try_slow_disk() {
+	printf '%s\n' '#!/bin/sh' '[ "$2" = prepare ] || exit 0' \
+	    'touch /run/hooked; while [ -e /run/hooked ]; do sleep 0.1; done' >"$D/hook"
+	must alpha "install -D $D/hook /etc/libvirt/hooks/qemu && systemctl reset-failed libvirtd &&
+	    systemctl restart libvirtd && clustershell service web hold && systemctl stop clusterd-guest@web"
+	on alpha 'clustershell service web resume' >"$D/resumed" &
+	soon alpha 'test -e /run/hooked'
+	"$L" array alpha stall any || fail "the disk does not stall"
+	must alpha 'rm /run/hooked'
+	sleep 25
+	must alpha 'systemctl show -P ActiveState clusterd-guest@web | grep -x activating'
+	"$L" array alpha heal || fail "the disk stays silent"
+	wait $! || fail "$(tail -n 1 "$D/resumed")"
+	has_booted 1
+	must alpha 'rm /etc/libvirt/hooks/qemu && systemctl restart libvirtd'
 }
 
 # The guest is quiet from before the spare's last test until its loss.
