@@ -286,7 +286,7 @@ status_guests(const struct node *nd, struct advice *a)
 		(void)strlcpy(a->next, text, sizeof(a->next));
 }
 
-/* The fence of a member has no step, so it must not hide that of a lost node. */
+/* The fence of a member has no step, so it must not hide a lost node's. */
 static unsigned
 rank_fence(const struct node *nd, const struct fencing_info *f)
 {
