@@ -17,7 +17,7 @@ fail() {
 	[ ! -s "$D/root" ] || for _node in $NODES; do
 		on "$_node" 'journalctl -n 20 --no-pager'
 	done
-	tail -n 20 "$D"/*/clusterd.log 2>/dev/null
+	tail -n 20 "$D"/*/clusterd.log 2>/dev/null || :
 	printf '%s\n' "$1" | tr -s ' \t\n' ' '
 	echo
 	exit 1

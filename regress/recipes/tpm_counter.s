@@ -11,6 +11,7 @@
 #   code    the last error code of the TPM, in the TPM's order of bytes
 # The guest only reads its TPM while the third byte of the third sector is not 0.
 # SeaBIOS disables the TPM for a boot if one of its own commands fails or times out.
+# Its small build, bios.bin, leaves the TPM alone.
 # The guest needs <domain type='qemu'>, which checks no segment limits.
 
 	.code16
@@ -35,6 +36,8 @@ start:	xor	%ax, %ax
 	call	read
 	incl	boots
 	mov	request, %di
+	mov	$ORIGIN + startup - start, %bx
+	call	send			# fails if the firmware has sent it
 	call	fetch
 	mov	value, %ebp
 	jz	1f
@@ -131,6 +134,8 @@ send:	mov	$TIS, %edx
 	.byte	0, 0, 0, 9, 0x40, 0, 0, 9, 0, 0, 0, 0, 0
 	.endm
 
+startup:
+	.byte	0x80, 1, 0, 0, 0, 12, 0, 0, 1, 0x44, 0, 0
 nv_read:
 	header	35, 0x4e
 	index

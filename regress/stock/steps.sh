@@ -90,7 +90,8 @@ judge_guest() {
 judge_tpm() {
 	judge_guest "$1" "$2"
 	step "$1: $boots boots, $stored writes to the TPM"
-	[ "$keys $lost $errors $stored" = "1 0 0 $ticks" ] ||
+	# A power cut may fall between a write to the TPM and its record on the disk.
+	[ "$keys $lost $errors" = '1 0 0' ] && [ "$stored" -ge "$ticks" ] ||
 	    fail "the guest has seen $keys TPMs, $lost lost writes, $errors errors, and $stored of $ticks writes"
 	must "$1" 'grep "^libvirt-.*(enforce)" /proc/$(pgrep -x swtpm)/attr/current'
 }
@@ -200,7 +201,10 @@ adopt_tpm_guest() {
 	assemble_guest tpm_counter.s tpm.img
 	run_ssh alpha 'cat >web.img' <tpm.img
 	read_blocks 'Run a virtual machine as a service'
-	sed -i 's/--import/& --virt-type qemu --tpm emulator,model=tpm-tis,version=2.0/' todo/*
+	# An emulated swtpm is too slow for the TPM's self-test in the usual firmware.
+	must alpha 'cp /usr/share/seabios/bios.bin /srv/data'
+	options='--boot loader=/srv/data/bios.bin --tpm emulator,model=tpm-tis,version=2.0'
+	sed -i "s|--import|& --virt-type qemu $options|" todo/*
 	for _ in packages logins installation; do
 		example
 	done
