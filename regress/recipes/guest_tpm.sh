@@ -235,6 +235,45 @@ try_report() {
 	set_idle 0
 }
 
+# clone_guest NAME COMMAND: as the guide says; the command provides the TPM.
+clone_guest() {
+	must alpha "mkdir /srv/data/$1 && cp $G/disk /srv/data/$1 &&
+	    sed 's,>web<,>$1<,; s,$G/,/srv/data/$1/,; s,$UUID,$(cat /proc/sys/kernel/random/uuid),' $XML \
+	    >/srv/data/$1/$1.xml && $2"
+	edit_config "\$a \\  $1: {guest: /srv/data/$1/$1.xml, volumes: [data]}"
+	is_writing gamma "$1" $((booted + 1))
+}
+
+# delete_guest NAME FOLDER
+delete_guest() {
+	_uuid=$(on alpha "sed -n 's,.*<uuid>\(.*\)</uuid>.*,\1,p' /srv/data/$2/$1.xml | grep .") ||
+	    fail "$1 has no UUID"
+	must gamma "clustershell service $1 stop"
+	edit_config "/^  $1:/d"
+	must alpha "rm /srv/data/$2/disk /srv/data/$2/$1.xml /srv/data/$2/$1.xml.* && rmdir /srv/data/$2"
+	must "$NODES" "rm -rf $TPMS/$_uuid*"
+}
+
+# The guide's tasks clone, rename and delete.
+try_clones() {
+	must gamma 'clustershell service web stop'
+	read_tpm
+	clone_guest fresh 'touch /srv/data/fresh/fresh.xml.new-tpm'
+	(known_keys=$((keys + 1)) known_lost=$((lost + stored)) && has_tpm fresh) || exit
+	delete_guest fresh fresh
+
+	clone_guest twin "cp -p $XML.tpm /srv/data/twin/twin.xml.tpm"
+	has_tpm twin
+	must gamma 'clustershell service twin stop && cd /srv/data/twin && sed -i "s,>twin<,>pair<," twin.xml &&
+	    for end in xml xml.tpm xml.disks; do mv twin.$end pair.$end || exit; done'
+	edit_config 's/^  twin:/  pair:/; s/twin.xml/pair.xml/'
+	is_writing gamma twin $((booted + 2))
+	has_tpm twin
+	delete_guest pair twin
+	must gamma 'clustershell service web start'
+	has_counted 1
+}
+
 # time_guest GUEST: appends its pause in a migration, and the time from the end of its qemu
 # to the end of the stop, to the files $D/GUEST.pause and $D/GUEST.stop.
 time_guest() {
