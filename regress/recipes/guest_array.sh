@@ -25,6 +25,16 @@ write_cluster() {
 	EOF
 } >"$D/cluster.yaml"
 
+# Prints a command that succeeds if qemu's own scope has this state.
+print_test() {
+	printf %s "grep $1 /sys/fs/cgroup\$(grep -o '/clusterd.slice.*scope' /proc/$qemu/cgroup |
+	    tail -n 1)/cgroup.freeze"
+}
+
+is_frozen() {
+	soon alpha "$(print_test 1)"
+}
+
 # A killed qemu may still wait for its disk.
 is_killed() {
 	soon "${1:-alpha}" "! grep -s '^State:.[RS]' /proc/$qemu/status"

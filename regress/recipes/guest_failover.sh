@@ -18,16 +18,6 @@
 
 : "${SHAPE:=three}"
 
-# Prints a command that succeeds if qemu's own scope has this state.
-print_test() {
-	printf %s "grep $1 /sys/fs/cgroup\$(grep -o '/clusterd.slice.*scope' /proc/$qemu/cgroup |
-	    tail -n 1)/cgroup.freeze"
-}
-
-is_frozen() {
-	soon alpha "$(print_test 1)"
-}
-
 # The guest polls its disk or its timer, so it needs the processor all the time.
 stays_frozen() {
 	must alpha "used=\$(cut -d ' ' -f 14 /proc/$qemu/stat) && { $1; sleep 3; } &&

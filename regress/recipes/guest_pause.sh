@@ -18,16 +18,10 @@ ADDRESS=10.98.0.1 MAC=52:54:00:00:00:01 SWITCH=cl-$LAB-switch
 linux=$O/linux-6.1-qemu
 
 # The guest fills its memory, and then only answers.
-make_initrd() {
-	mkdir -p "$D/rd/modules" "$D/rd/fill" "$D/rd/dev"
-	cp "$(command -v busybox)" "$D/rd"
-	modprobe -d "$linux" -S "$(ls "$linux/lib/modules")" -a --show-depends \
-	    virtio_pci virtio_net | awk '!seen[$2]++ { print 100 + NR, $2 }' |
-	    while read -r number file; do
-		cp "$file" "$D/rd/modules/$number.ko"
-	done
+make_filler() {
+	mkdir -p "$D/rd/fill"
 	head -c 16M /dev/urandom >"$D/rd/random"
-	cat >"$D/rd/init" <<-EOF
+	make_initrd "$linux" virtio_pci virtio_net <<-EOF
 	#!/busybox sh
 	/busybox --install -s /
 	PATH=/
@@ -39,9 +33,6 @@ make_initrd() {
 	arp -s 10.98.0.200 52:54:00:00:00:02
 	exec nc -ll -p 7 -e /cat
 	EOF
-	chmod 755 "$D/rd/init"
-	(cd "$D/rd" && find . | busybox cpio -o -H newc) >"$D/initrd"
-	cp "$linux/vmlinuz" "$D"
 }
 
 # Each node has a bridge, with a cable to the client's bridge.
@@ -65,7 +56,7 @@ write_xml() {
 	<memory unit='MiB'>$((USED_MB + 384))</memory>
 	<os><type arch='x86_64' machine='pc'>hvm</type>
 	<kernel>$D/vmlinuz</kernel><initrd>$D/initrd</initrd>
-	<cmdline>ipv6.disable=1 mitigations=off</cmdline></os>
+	<cmdline>ipv6.disable=1 mitigations=off no_timer_check</cmdline></os>
 	<devices><controller type='usb' model='none'/><memballoon model='none'/>
 	<interface type='bridge'><source bridge='guests'/><mac address='$MAC'/>
 	<model type='virtio'/></interface></devices></domain>
@@ -106,7 +97,7 @@ needs busybox python3
 up_hypervisors
 start_cluster 30s
 make_network
-make_initrd
+make_filler
 write_xml
 
 must alpha "cp $D/web.xml /srv/data && virsh create $D/web.xml"

@@ -98,6 +98,23 @@ make_guest() {
 	    cp $D/xml /srv/data/$1 && sync /srv/data/$1/*"
 }
 
+# make_initrd LINUX MODULE... <INIT: writes $D/vmlinuz and $D/initrd, from a folder of
+# on-kernel and the files in $D/rd.  The names in /modules sort in the order of loading.
+make_initrd() {
+	_linux=$1
+	shift
+	mkdir -p "$D/rd/modules" "$D/rd/dev"
+	cat >"$D/rd/init" && chmod 755 "$D/rd/init" && cp "$(command -v busybox)" "$D/rd"
+	modprobe -d "$_linux" -S "$(ls "$_linux/lib/modules")" -a --show-depends "$@" >"$D/modules" ||
+	    fail "$_linux lacks a module: remove that folder"
+	awk '$1 == "insmod" && !seen[$2]++ { print 100 + NR, $2 }' "$D/modules" |
+	    while read -r _number _file; do
+		cp "$_file" "$D/rd/modules/$_number-${_file##*/}"
+	done
+	(cd "$D/rd" && find . | busybox cpio -o -H newc) >"$D/initrd"
+	cp "$_linux/vmlinuz" "$D"
+}
+
 # print_reader GUEST BYTES: a command that prints its counters, from IMAGE.
 print_reader() {
 	echo "qemu-img dd -U if=/srv/data/$1/${IMAGE:-disk} of=/run/sectors count=2 &&

@@ -12,7 +12,7 @@ cd "$(dirname "$0")/../.." || exit 1
 : "${O:=build}"
 all='libvirt guest_guide guest_upgrade guests guest_disks guest_health guest_soak
     guest_mixed guest_eighth guest_failover guest_pairs guest_outages guest_lio
-    guest_tpm proxmox kubernetes samba containers servers
+    guest_tpm guest_linux proxmox kubernetes samba containers servers
     guest_slice nfs nfs_service failover lun'
 [ "${1:-}" != -l ] || exec echo "$all"
 # shellcheck disable=SC2086 # several names
