@@ -115,7 +115,7 @@ phase_fail() {
 		lose kill.ms kill -KILL "$(daemon "$last")"
 		restart "$last"
 		lose cut.ms "$L" cut "$last"
-		sleep 1
+		sleep "1.$((rep * 3 % 10))"
 		t0=$(now)
 		"$L" heal "$last"
 		await "quorum q=1 n=$count" "$nodes" >>"$D/heal.ms"
