@@ -191,17 +191,32 @@ try_target_qemu_hangs() {
 }
 
 # This ss is that of a kernel which cannot close a socket.
-try_stream_stays() {
+hang_abort() {
 	printf '%s\n' '#!/bin/sh' '[ "$1" = -K ] || exec /root/ss "$@"' >"$D/ss"
 	must alpha "mv /usr/bin/ss /root && install $D/ss /usr/bin"
 	begin_switch
 	drop_stream
-	reports 'SERVICE_.*repair the first link'
+	reports 'SERVICE_.*repair the first link; or kill the guest with: service web stop'
+}
+
+try_stream_stays() {
+	hang_abort
 	must "alpha beta" 'nft delete table inet fault'
 	move_ends 1
 	has_stayed
 	end_switch
 	must alpha 'mv /root/ss /usr/bin'
+}
+
+try_stream_stays_stop() {
+	hang_abort
+	refused gamma 'clustershell service web stop' 'is stopped, but alpha has killed'
+	soon "alpha beta" '! pgrep qemu-system'
+	move_ends 1
+	must "alpha beta" 'nft delete table inet fault'
+	must alpha 'tc qdisc del dev eth0 root && mv /root/ss /usr/bin'
+	must gamma 'clustershell service web start'
+	has_booted 1
 }
 
 try_answer_lost() {
