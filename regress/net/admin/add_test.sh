@@ -390,7 +390,7 @@ volumes_body() {
 	    clustershell mount spare && : >/srv/spare/new && clustershell umount spare"
 	refuses 'different journals on /run/spare' beta
 	must beta "ln -sf $(cat spare.loop) /run/spare"
-	must alpha 'fallocate -l $(($(df -m --output=avail /srv/data | tail -n 1) - 5))M /srv/data/big'
+	must alpha 'fallocate -l $(($(df -k --output=avail /srv/data | tail -n 1) - 4608))K /srv/data/big'
 	# As in a systemd unit.  The script's pipelines need that signal.
 	trap '' PIPE
 	echo 'yes 2>>unsignalled | true' >hook

@@ -157,7 +157,7 @@ restore_body() {
 	    clustershell reload && truncate -s 300M /srv/data/thin'
 	example
 	atf_check find backups -type f '(' -size +1024k -o -perm /077 ')'
-	must beta 'echo synced >/srv/data/later && sync /srv/data/later'
+	must beta 'echo synced >/srv/data/later && sync -d /srv/data/later'
 
 	# Further hosts are given the disk of this cluster.
 	ends 1 'lock table "demo:data", which is in use.*by machine beta.*cluster add.*Nothing was changed' \
@@ -192,7 +192,7 @@ tasks_body() {
 	equip alpha beta delta
 	ends 0 'quorum yes' "$CS" --yes cluster create demo /dev/disk/by-id/DISK alpha beta --witness delta
 	example
-	must beta 'echo synced >/srv/data/file && sync /srv/data/file'
+	must beta 'echo synced >/srv/data/file && sync -d /srv/data/file'
 	renew alpha beta delta
 	for block in 1 2 3 4; do
 		example
