@@ -116,6 +116,7 @@ example() {
 	    code && sub(/\\e$/, "") { printf "%s", $0; next }
 	    code' "$SRC/man/clusterd-admin.7" >block
 	[ -s block ] || atf_fail "no example $block"
+	! command -v gnudd >/dev/null || sed -i 's/ dd / gnudd /' block # the guide's note for Ubuntu
 	while read -r prompt line <&3; do
 		echo "$prompt $line"
 		for host in $(echo "${prompt%#}" | sed "s/each/${NODES:-alpha beta gamma}/"); do
@@ -213,7 +214,7 @@ tasks_body() {
 	new_disk new 160M
 	for host in $NODES; do
 		must "$host" "cd /dev/disk/by-id && ln -s DISK OLD &&
-		    mknod $(cat new.loop) b $(stat -c '0x%t 0x%T' "$(cat new.loop)") && ln -s $(cat new.loop) NEW"
+		    mknod $(cat new.loop) b $(lsblk -ndo MAJ:MIN "$(cat new.loop)" | tr : ' ') && ln -s $(cat new.loop) NEW"
 	done
 	must alpha 'sed -i s/DISK/OLD/ /etc/cluster/cluster.yaml && clustershell reload'
 	example
