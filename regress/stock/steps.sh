@@ -201,7 +201,7 @@ adopt_tpm_guest() {
 	assemble_guest tpm_counter.s tpm.img
 	run_ssh alpha 'cat >web.img' <tpm.img
 	read_blocks 'Run a virtual machine as a service'
-	# An emulated swtpm is too slow for the TPM's self-test in the usual firmware.
+	# With the usual firmware each TPM command fails here, probably after a slow self-test.
 	must alpha 'cp /usr/share/seabios/bios.bin /srv/data'
 	options='--boot loader=/srv/data/bios.bin --tpm emulator,model=tpm-tis,version=2.0'
 	sed -i "s|--import|& --virt-type qemu $options|" todo/*
