@@ -30,7 +30,7 @@ D=${LABROOT:-/tmp/clusterd-lab}/$LAB
 known=$(sed -n 's/^row_\([a-z0-9]*\)().*/\1/p' "$top/regress/bench/san-rows.sh" | xargs)
 : "${ROWS:=$known}" "${SYSTEMS:=ext4 xfs ours}" "${DELAY:=2000}"
 takes "$(echo "$ROWS" | wc -w) * $(echo "$SYSTEMS" | wc -w) * $DELAY / 2000" \
-    "$ROWS" aged=10 huge=20 recovery=40 idle=40 pause=20 many_files=600 vast_volume=300
+    "$ROWS" pgbench=30 aged=10 huge=20 recovery=40 idle=40 pause=20 many_files=600 vast_volume=300
 format='%-10s %-4s %7s %6s %6s %6s %5s %5s %5s  %s\n'
 out=$O/bench/san.txt size='' missed=''
 

@@ -146,26 +146,13 @@ make_images() {
 	done
 }
 
-# postgres SCRIPT: runs it as nobody, since the server refuses root.  The only
-# listening socket is in $W/socket.
+# postgres SCRIPT: see postgres.sh.
 postgres() {
-	# shellcheck disable=SC2016 # for the new shell
-	run "$unpacked" "$out/postgresql" setpriv --reuid nobody \
-	    --regid "$(id -g nobody)" --clear-groups env -i -C / LC_ALL=C \
-	    PGDATA="$dir/pg" PGHOST="$W/socket" PGDATABASE=postgres sh -c '
-		export PATH=/usr/bin:/bin
-		for bin in /usr/lib/postgresql/*/bin; do PATH=$bin:$PATH; done
-		serve() {
-			pg_ctl -s -w -l $PGHOST/log start \
-			    -o "-k $PGHOST -c listen_addresses=" || exit
-			trap "pg_ctl -s -w stop" EXIT
-		}
-		'"$1"
+	run sh "$top/regress/bench/postgres.sh" "$out/postgresql" "$dir/pg" "$W/socket" "$1"
 }
 
 make_database() {
-	run install -d -o nobody -m 700 "$dir/pg" "$W/socket" &&
-	    postgres 'initdb -A trust && serve && pgbench -q -i -s 5'
+	postgres 'initdb -A trust && serve && pgbench -q -i -s 5'
 }
 
 # prepare FILES: replaces the files of the previous row, if they differ.

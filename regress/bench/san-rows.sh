@@ -102,6 +102,21 @@ overwrite_cold() {
 row_cold() { overwrite_cold; }
 row_flush() { overwrite_cold '--flush-interval 32'; }
 
+postgres() {
+	run "sh $top/regress/bench/postgres.sh $O/bench/postgresql $dir/pg /srv/pg-socket '$1' >/dev/null"
+}
+# 400 transactions of PostgreSQL with default settings, by one client and by four.
+row_pgbench() {
+	"$top/regress/bench/unpacked" -g "$O/bench/postgresql" postgresql || exit 2
+	postgres 'initdb -A trust && start && pgbench -q -i -s 5 && psql -c checkpoint'
+	for clients in 1 4; do
+		row=$wanted-$clients
+		count 'trips<=1.25*ext4' postgres "pgbench -n -c $clients -t $((400 / clients))"
+	done
+	postgres 'pg_ctl -s -w stop'
+	run "rm -r pg && $SYNC"
+}
+
 # watch_guest FILE LINE [NODE]: the longest synced write to the file, in trips,
 # while the line runs.
 watch_guest() {
