@@ -47,7 +47,7 @@ print_path() {
 
 up_mock() {
 	up_hypervisors --array
-	DISK=$(cat "$D/loop") TIMEOUT=5
+	DISK=$(cat "$D/loop") TIMEOUT=${FAILURE_TIMEOUT:-5}
 	mkdir "$D/keys"
 	cp "$O/regress/rig/net/reservations.so" "$O/regress/rig/net/array" \
 	    "$O/recipes/product/usr/sbin/clusterd-reserve" "$D/keys"

@@ -5,6 +5,7 @@
 # A guest with "failover: reservation" boots elsewhere without an operator, and its
 # old copy is paused or killed.  CASES selects among the functions try_*.
 #   SHAPE=three|two_node|witness   a pair is alpha and gamma
+#   FAILURE_TIMEOUT=SECONDS        for the case "power" (5)
 # shellcheck disable=SC2016 # scripts for the nodes
 
 # shellcheck source=/dev/null
