@@ -145,6 +145,14 @@ other_systems_body() {
 	atf_check -s exit:1 grep -qw mount_t guide
 }
 
+# Without -d, the sync of uutils calls sync(2), which older kernels do not pass to a mount.
+atf_test_case synced_files
+synced_files_body() {
+	sed -n '/^\.Bd -literal/,/^\.Ed/p' $SRC/man/clusterd-admin.7 >examples
+	atf_check grep -qw 'sync -d' examples
+	atf_check -s exit:1 grep -P '(^|[;|&] |xargs .*)sync\b(?! -d)' examples
+}
+
 atf_test_case systemd
 systemd_head() { atf_set require.progs systemd-analyze; }
 systemd_body() {
@@ -205,5 +213,6 @@ atf_init_test_cases() {
 	atf_add_test_case version_limits
 	atf_add_test_case fsck_warning
 	atf_add_test_case other_systems
+	atf_add_test_case synced_files
 	atf_add_test_case systemd
 }
