@@ -56,6 +56,7 @@ struct path {
 	uint64_t	 last_heard;	/* us, when it came; 0: never */
 	uint64_t	 down_at;	/* unless heard until then */
 	uint64_t	 lost_since;	/* us; when it went down; 0: not yet */
+	uint64_t	 up_since;	/* us; when it last came up */
 	uint64_t	 flaps;
 	uint32_t	 sent_seq;	/* of our beats */
 	uint32_t	 seen_seq;	/* newest of the peer's beats; 0: none */

@@ -30,6 +30,7 @@
 #define LOSS_BAD   (65536 / 5) /* link_quality.4 */
 #define IMPAIRED   (65536 / 8) /* of the heartbeats are lost or slow */
 #define TEST_PROBE 0	       /* link_mtu.c counts its probes from 1 */
+#define ARP_RETRY  1000000     /* us; Linux's default, also for IPv6 */
 
 static unsigned
 count_timeout_beats(const struct link_layer *l)
@@ -134,6 +135,17 @@ quality_get_name(const struct path *path)
 	return path->quality.trouble > IMPAIRED ? "impaired" : "good";
 }
 
+/*
+ * link_quality.2: after an outage, each end's kernel queues the beats until its
+ * next ARP request, which can take a second.  Until then all echoes are old.
+ */
+static bool
+echoes_outage(const struct link_layer *l, const struct path *path,
+    const struct wire_beat *b)
+{
+	return b->echo < path->up_since && l->at < path->up_since + ARP_RETRY;
+}
+
 void
 quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
     const struct wire_beat *b, unsigned lost)
@@ -144,6 +156,7 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 	bool unanswered =
 	    path->quality.test_at != 0 && b->echo > path->quality.test_at;
 	bool recovers = path->quality.clean_from > l->last_step;
+	unsigned misses = lost + (late && !echoes_outage(l, path, b));
 
 	path->quality.rated = b->flags;
 	if ((b->flags & WIRE_BEAT_TEST) != 0)
@@ -154,7 +167,7 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 		return; /* link_quality.1 */
 	/* link_quality.2 */
 	add_score(l, &path->quality.beats,
-	    MIN(lost + late, get_limit(l) / MISS * 2 / 3), !late);
+	    MIN(misses, get_limit(l) / MISS * 2 / 3), !late);
 	add_score(l, &path->quality.tests, unanswered, 0);
 	count_trouble(l, path, b, lost);
 	/* link_quality.4 */

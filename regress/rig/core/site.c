@@ -146,6 +146,7 @@ static void
 send_datagram(struct site *s, unsigned i, unsigned source,
     const struct action *a)
 {
+	uint64_t delay, resolved;
 	struct delivery *p;
 	unsigned to;
 
@@ -161,8 +162,11 @@ send_datagram(struct site *s, unsigned i, unsigned source,
 	if (s->m[to].loss > 0 && (s->m[to].spared & BIT(i)) == 0 &&
 	    site_draw(s, 1000) < s->m[to].loss)
 		return;
-	p = runner_post(&s->runner, to, MS + site_draw(s, MS), EV_PACKET,
-	    a->data, a->len);
+	delay = MS + site_draw(s, MS);
+	resolved = MAX(s->m[i].holds_output, s->m[to].holds_input);
+	if (resolved > s->now) /* the queue keeps its order */
+		delay = MS + (resolved - s->now) * 1999 / 2000;
+	p = runner_post(&s->runner, to, delay, EV_PACKET, a->data, a->len);
 	p->from = i;
 }
 

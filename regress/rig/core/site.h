@@ -36,6 +36,8 @@ struct machine {
 	unsigned	 loss;		/* of what it receives, permille */
 	unsigned	 spared;	/* senders that this loss spares */
 	unsigned	 side;		/* it reaches only this side */
+	/* Until these times, datagrams from and to it wait for ARP; us. */
+	uint64_t	 holds_output, holds_input;
 	struct action	*state;		/* its last ACT_STORE */
 	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
 	unsigned	 nentries;

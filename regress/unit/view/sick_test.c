@@ -114,6 +114,49 @@ ATF_TC_BODY(moderate_loss, tc)
 	site_free(s);
 }
 
+/*
+ * link_quality.2: when a cable returns, each kernel queues datagrams for up to a
+ * second, until its next ARP request.  No hold follows from those late beats.
+ */
+ATF_TC_WITHOUT_HEAD(cable_returns);
+ATF_TC_BODY(cable_returns, tc)
+{
+	uint64_t own, others;
+	struct site *s;
+
+	for (unsigned i = 0; i < 25; i++) {
+		s = start(i, THREE, THREE);
+		site_plug(s, BIT(0), false);
+		SITE_REQUIRE(s, site_settle(s, BIT(1) | BIT(2), 2 * TIMEOUT));
+		site_run(s, SECOND);
+		own = i % 5 * 250 * MS;
+		others = i / 5 * 250 * MS;
+		s->m[0].holds_output = s->now + own;
+		s->m[0].holds_input = s->now + others;
+		site_plug(s, BIT(0), true);
+		site_run(s, MAX(own, others));
+		SITE_REQUIRE(s, site_settle(s, THREE, 2 * TIMEOUT));
+		site_free(s);
+	}
+}
+
+/* A link that returns in one direction only is still rated poor. */
+ATF_TC_WITHOUT_HEAD(half_returns);
+ATF_TC_BODY(half_returns, tc)
+{
+	struct site *s = start(1, THREE, THREE);
+	struct link_info info;
+
+	site_plug(s, BIT(0), false);
+	site_run(s, 3 * TIMEOUT);
+	s->m[0].loss = 1000;
+	site_plug(s, BIT(0), true);
+	site_run(s, 4 * TIMEOUT);
+	link_get(s->m[1].node->link, 1, 0, &info);
+	ATF_CHECK_STREQ("poor", info.quality);
+	site_free(s);
+}
+
 /* member_sick.2 */
 ATF_TC_WITHOUT_HEAD(quorum_keeps_it);
 ATF_TC_BODY(quorum_keeps_it, tc)
@@ -533,6 +576,8 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, leader_goes);
 	ATF_TP_ADD_TC(tp, delay_grows);
 	ATF_TP_ADD_TC(tp, moderate_loss);
+	ATF_TP_ADD_TC(tp, cable_returns);
+	ATF_TP_ADD_TC(tp, half_returns);
 	ATF_TP_ADD_TC(tp, quorum_keeps_it);
 	ATF_TP_ADD_TC(tp, quorum_needs_it_back);
 	ATF_TP_ADD_TC(tp, earlier_release);
