@@ -115,8 +115,8 @@ ATF_TC_BODY(moderate_loss, tc)
 }
 
 /*
- * link_quality.2: when a cable returns, each kernel queues datagrams for up to a
- * second, until its next ARP request.  No hold follows from those late beats.
+ * link_quality.2: when a cable returns, each kernel queues datagrams for up to
+ * a second, until its next ARP request.  No hold follows from those late beats.
  */
 ATF_TC_WITHOUT_HEAD(cable_returns);
 ATF_TC_BODY(cable_returns, tc)
