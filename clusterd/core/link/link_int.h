@@ -28,6 +28,8 @@ struct score {
 struct path_quality {
 	struct score	 beats, tests;
 	uint64_t	 clean_from;	/* us; link_quality.4 */
+	uint64_t	 late_at;	/* us; the last beat with an old echo */
+	uint64_t	 outage_end;	/* us; link_quality.2 */
 	unsigned	 trouble;	/* lost or slow beats, in 1/65536 */
 	uint64_t	 test_at;	/* us; of the unanswered test; or 0 */
 	uint8_t		 rated;		/* the flags of the peer's last beat */
@@ -56,7 +58,6 @@ struct path {
 	uint64_t	 last_heard;	/* us, when it came; 0: never */
 	uint64_t	 down_at;	/* unless heard until then */
 	uint64_t	 lost_since;	/* us; when it went down; 0: not yet */
-	uint64_t	 up_since;	/* us; when it last came up */
 	uint64_t	 flaps;
 	uint32_t	 sent_seq;	/* of our beats */
 	uint32_t	 seen_seq;	/* newest of the peer's beats; 0: none */
@@ -428,6 +429,8 @@ void	 quality_take_answer(struct link_layer *, struct path *,
 	    const struct wire_probed *);
 /* The peer has a new incarnation. */
 void	 quality_restart(const struct link_layer *, struct path *);
+/* The path has come up. */
+void	 quality_end_outage(const struct link_layer *, struct path *);
 /* For link_info.quality. */
 const char *quality_get_name(const struct path *);
 /* As either end rates it. */

@@ -93,7 +93,7 @@ path_heard(struct link_layer *l, struct peer *p, unsigned link, struct bus *bus)
 	if (path->up)
 		return;
 	path->up = true;
-	path->up_since = l->at;
+	quality_end_outage(l, path);
 	tell_machine(l, p, bus);
 	if (link == LINK_RELAY)
 		return; /* relay_watch tells */

@@ -136,6 +136,17 @@ quality_get_name(const struct path *path)
 }
 
 /*
+ * A path whose beats were late a short time ago stalls repeatedly, so
+ * link_quality.2 does not apply.  In four timeouts any score can fall to 0.
+ */
+void
+quality_end_outage(const struct link_layer *l, struct path *path)
+{
+	if (l->at >= path->quality.late_at + 4 * l->conf->failure_timeout_us)
+		path->quality.outage_end = l->at;
+}
+
+/*
  * link_quality.2: after an outage, each end's kernel queues the beats until its
  * next ARP request, which can take a second.  Until then all echoes are old.
  */
@@ -143,7 +154,9 @@ static bool
 echoes_outage(const struct link_layer *l, const struct path *path,
     const struct wire_beat *b)
 {
-	return b->echo < path->up_since && l->at < path->up_since + ARP_RETRY;
+	uint64_t end = path->quality.outage_end;
+
+	return b->echo < end && l->at < end + ARP_RETRY;
 }
 
 void
@@ -165,6 +178,8 @@ quality_take_beat(struct link_layer *l, struct peer *p, struct path *path,
 		path->quality.test_at = 0;
 	if (l->mute != 0 || l->at < p->runs_since + 2 * l->conf->heartbeat_us)
 		return; /* link_quality.1 */
+	if (late)
+		path->quality.late_at = l->at;
 	/* link_quality.2 */
 	add_score(l, &path->quality.beats,
 	    MIN(misses, get_limit(l) / MISS * 2 / 3), !late);

@@ -157,6 +157,28 @@ ATF_TC_BODY(half_returns, tc)
 	site_free(s);
 }
 
+/*
+ * A link holds all datagrams for 500 ms again and again, and loses none.  Each
+ * stall ends like an outage, but only the first may be excused.
+ */
+ATF_TC_WITHOUT_HEAD(repeated_stalls);
+ATF_TC_BODY(repeated_stalls, tc)
+{
+	struct site *s;
+
+	for (unsigned i = 0; i < 12; i++) {
+		s = start(i, THREE, THREE);
+		for (unsigned n = 0; is_member(s, 1, 0); n++) {
+			SITE_REQUIRE(s, n < 10);
+			s->m[0].holds_output = s->now + 500 * MS;
+			s->m[0].holds_input = s->now + 500 * MS;
+			site_run(s, (700 + i % 3 * 100) * MS);
+		}
+		SITE_REQUIRE(s, is_member(s, 1, 2) && s->m[1].deaths == 0);
+		site_free(s);
+	}
+}
+
 /* member_sick.2 */
 ATF_TC_WITHOUT_HEAD(quorum_keeps_it);
 ATF_TC_BODY(quorum_keeps_it, tc)
@@ -578,6 +600,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, moderate_loss);
 	ATF_TP_ADD_TC(tp, cable_returns);
 	ATF_TP_ADD_TC(tp, half_returns);
+	ATF_TP_ADD_TC(tp, repeated_stalls);
 	ATF_TP_ADD_TC(tp, quorum_keeps_it);
 	ATF_TP_ADD_TC(tp, quorum_needs_it_back);
 	ATF_TP_ADD_TC(tp, earlier_release);
