@@ -429,7 +429,7 @@ void	 quality_take_answer(struct link_layer *, struct path *,
 	    const struct wire_probed *);
 /* The peer has a new incarnation. */
 void	 quality_restart(const struct link_layer *, struct path *);
-/* The path has come up. */
+/* The path comes up; last_heard is still from before its outage. */
 void	 quality_end_outage(const struct link_layer *, struct path *);
 /* For link_info.quality. */
 const char *quality_get_name(const struct path *);

@@ -87,13 +87,14 @@ path_heard(struct link_layer *l, struct peer *p, unsigned link, struct bus *bus)
 
 	if (link == LINK_RELAY)
 		relay_heard(l, p, bus);
+	if (!path->up)
+		quality_end_outage(l, path);
 	path->last_heard = MAX(path->last_heard, l->at);
 	path->down_at =
 	    MAX(path->down_at, link_counts(l, l->at) + path_patience(l));
 	if (path->up)
 		return;
 	path->up = true;
-	quality_end_outage(l, path);
 	tell_machine(l, p, bus);
 	if (link == LINK_RELAY)
 		return; /* relay_watch tells */

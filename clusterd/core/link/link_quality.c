@@ -136,13 +136,16 @@ quality_get_name(const struct path *path)
 }
 
 /*
- * A path whose beats were late a short time ago stalls repeatedly, so
- * link_quality.2 does not apply.  In four timeouts any score can fall to 0.
+ * link_quality.2 applies only if the path worked well until the outage.  At the
+ * loss of a clean path, a stall's score falls to 0 within four timeouts.
  */
 void
 quality_end_outage(const struct link_layer *l, struct path *path)
 {
-	if (l->at >= path->quality.late_at + 4 * l->conf->failure_timeout_us)
+	uint64_t quiet = 4 * l->conf->failure_timeout_us;
+
+	if (path->loss < LOSS_CLEAN &&
+	    path->quality.late_at + quiet <= path->last_heard)
 		path->quality.outage_end = l->at;
 }
 

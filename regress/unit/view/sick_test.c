@@ -179,6 +179,39 @@ ATF_TC_BODY(repeated_stalls, tc)
 	}
 }
 
+/* Stalls machine 0's link periodically for a minute.  All times are in ms. */
+static unsigned
+measure_poor_time(uint64_t seed, unsigned loss, unsigned stall, unsigned period)
+{
+	struct site *s = start(seed, THREE, THREE);
+	struct link_info info;
+	unsigned poor = 0;
+
+	s->m[0].loss = loss;
+	for (unsigned ms = 0; ms < 60000; ms += 100) {
+		if (ms % period == 0) {
+			s->m[0].holds_output = s->now + stall * MS;
+			s->m[0].holds_input = s->now + stall * MS;
+		}
+		site_run(s, 100 * MS);
+		link_get(s->m[1].node->link, 1, 0, &info);
+		if (info.up && strcmp(info.quality, "poor") == 0)
+			poor += 100;
+	}
+	site_free(s);
+	return poor;
+}
+
+/* A link that was not good between its stalls gets no exception either. */
+ATF_TC_WITHOUT_HEAD(long_or_lossy_stalls);
+ATF_TC_BODY(long_or_lossy_stalls, tc)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		ATF_CHECK(measure_poor_time(i, 0, 2500, 3000) > 10000);
+		ATF_CHECK(measure_poor_time(i, 250, 500, 3500) > 10000);
+	}
+}
+
 /* member_sick.2 */
 ATF_TC_WITHOUT_HEAD(quorum_keeps_it);
 ATF_TC_BODY(quorum_keeps_it, tc)
@@ -601,6 +634,7 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, cable_returns);
 	ATF_TP_ADD_TC(tp, half_returns);
 	ATF_TP_ADD_TC(tp, repeated_stalls);
+	ATF_TP_ADD_TC(tp, long_or_lossy_stalls);
 	ATF_TP_ADD_TC(tp, quorum_keeps_it);
 	ATF_TP_ADD_TC(tp, quorum_needs_it_back);
 	ATF_TP_ADD_TC(tp, earlier_release);
