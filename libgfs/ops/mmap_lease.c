@@ -217,15 +217,32 @@ fill_past_end(struct mmap_lease *p, size_t len)
 	return 0;
 }
 
+static bool
+is_read_ahead(struct mmap_lease *p, const struct span *s)
+{
+	return s->end - s->off > p->kernel->page ||
+	    (p->kernel->may_refuse != NULL && p->kernel->may_refuse(p->arg));
+}
+
+/* may_refuse() only guesses if the task is not visible. */
+static bool
+is_proven_read_ahead(struct mmap_lease *p, const struct span *s, uint32_t task)
+{
+	struct task_watch w = { task, .step = STEP_AWAIT_PAGE };
+
+	return (s->end - s->off > p->kernel->page ||
+		   lease_poll_task(p, &w) != TASK_UNSEEN) &&
+	    is_read_ahead(p, s);
+}
+
 /* mmap_lease.12, for a short fill.  Only once, to bound other nodes' wait. */
 static bool
 should_refuse(struct mmap_lease *p, const struct span *s)
 {
-	if (size_most(p) <= p->ip->size || (p->filled && p->refill.end > 0))
+	if (size_most(p) <= p->ip->size || s->blocks_write ||
+	    (p->filled && p->refill.end > 0))
 		return false;
-	if (s->end - s->off > p->kernel->page)
-		return true;
-	return p->kernel->may_refuse != NULL && p->kernel->may_refuse(p->arg);
+	return is_read_ahead(p, s);
 }
 
 /*
@@ -348,11 +365,14 @@ mmap_lease_fill(struct mmap_lease *p, struct span *s, uint32_t task, void *buf,
 	TAILQ_INSERT_TAIL(&p->fills, s, entry);
 	while ((error = lease_admit(p, s, false)) == 0 &&
 	    (error = mmap_lease_lend(p, buf, len, off, got)) == 0 &&
-	    lower_is_due(p) && releases == p->lower.releases) {
+	    lower_is_due(p) && releases == p->lower.releases &&
+	    !lower_lets_pass(p, s)) {
 		s->waits = waits = true; /* mmap_lease_lower.4 */
-		if ((error = lower_await(p)) != 0)
+		if ((error = lower_await(p, s)) != 0)
 			break;
 	}
+	if (error == 0 && s->blocks_write && is_proven_read_ahead(p, s, task))
+		return EAGAIN; /* mmap_lease_lower.9 */
 	if (error == 0 && waits && *got < len && should_refuse(p, s)) {
 		note_reader(p, s, task, true);
 		hold_pages(p, s, true);
@@ -484,6 +504,8 @@ mmap_lease_write(struct mmap_lease *p, struct mmap_lease_write *pw)
 	if (w->put > 0) {
 		size_change_ends(p, w->off + w->put, w->append);
 		size_push_rest(p);
+		p->lower.written.off = w->off;
+		p->lower.written.end = w->off + w->put;
 	}
 	if (locks)
 		append_end(p, pw);

@@ -86,6 +86,7 @@ struct span {
 	TAILQ_ENTRY(span) entry;
 	uint64_t	 off, end;
 	bool		 waits; /* fill: at a gate; gate: still dropping */
+	bool		 blocks_write;	/* fill: mmap_lease_lower.9 */
 };
 
 /*

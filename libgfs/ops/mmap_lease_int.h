@@ -44,9 +44,11 @@ struct lowering {
 	uint64_t	 most;		/* bounds the cached size */
 	uint64_t	 changed_at;	/* us: the last reply of rule 3 */
 	uint64_t	 give_up_at;	/* us, or 0 */
+	struct span	 written;	/* mmap_lease_lower.9; or end is 0 */
 	bool		 running;	/* the fiber */
 	bool		 wanted;	/* a call waits for it */
 	bool		 holding;	/* an attempt runs */
+	bool		 withheld;	/* fills wait after its stat(2) */
 	bool		 unfinished;	/* mmap_lease_lower.8 */
 	bool		 resizes;	/* the last call of rule 3 does */
 	bool		 unanswered;	/* its task still sleeps */
@@ -55,6 +57,7 @@ struct lowering {
 	uint64_t	 raised;	/* the size to read back, or 0 */
 	unsigned	 releases;	/* of the waiting fills: rule 6 */
 	unsigned	 stats;		/* calls with sync in flight */
+	unsigned	 resizers;	/* changes that wait for them */
 };
 
 /* mmap_lease_cached.c */
@@ -197,8 +200,10 @@ uint64_t size_most(const struct mmap_lease *);
 void	 lower_check_raise(struct mmap_lease *);
 /* Must a fill wait?  Call with the glock. */
 bool	 lower_is_due(const struct mmap_lease *);
-/* Waits until the fill may try again.  0 or an errno. */
-int	 lower_await(struct mmap_lease *);
+/* mmap_lease_lower.9: may this fill go on nevertheless? */
+bool	 lower_lets_pass(const struct mmap_lease *, const struct span *fill);
+/* Waits until the caller may try again.  fill may be NULL.  0 or an errno. */
+int	 lower_await(struct mmap_lease *, const struct span *fill);
 /* mmap_lease_lower.2: call before a change of the size that has no gate. */
 void	 lower_begin_resize(struct mmap_lease *);
 /* mmap_lease_lower.8: after that change; on proof of its end; in a recall. */

@@ -17,9 +17,8 @@
  *     and a cached write may lock its tail.
  * mmap_lease_lower.3  A reply to WRITE, SETATTR, LINK or FALLOCATE can raise
  *     the cached size whenever its task runs.  The kernel's inode lock orders
- *     those calls, so an attempt waits for the task of the last one.  Some
- *     kernels first wait for the written pages: a blocked task causes a second
- *     attempt.
+ *     those calls, so an attempt waits for the task of the last one.  A task
+ *     that stays blocked causes a second attempt.
  * mmap_lease_lower.4  The kernel discards the reply to stat(2) while it
  *     truncates or copies, and those calls may wait for a gate or another node.
  *     So between attempts nothing is held, and fills count as waiting.
@@ -40,6 +39,14 @@
  *     reply's size until the task has finished.  A truncation first waits
  *     briefly for a running recall.  If the recall needs that call to go on, it
  *     is repeated, but only RECALL_ROUNDS times.
+ * mmap_lease_lower.9  Linux 6.12 and 6.18 invalidate the written pages before
+ *     they raise the size, so the writer may wait for a fill.  If that write
+ *     ends past the true size, only the fills of its pages go on, with a
+ *     lowered size.  Read-ahead is refused, since its other pages would stay
+ *     valid.  All other fills wait until the writer has raised the size, and
+ *     stat(2) waits for them.  A call that makes the kernel discard replies
+ *     must not wait for that stat(2): a truncation lets all fills pass, and
+ *     the rule does not apply beside a cached writer.
  */
 
 #include <errno.h>
@@ -53,7 +60,8 @@ enum {
 	GIVE_UP_US = 5000000,
 	STUCK_US = 100000,
 	BRIEF_US = 1000000,
-	IDLE_POLLS = 3
+	IDLE_POLLS = 3,
+	WRITER_POLLS = STUCK_US / POLL_US /* a fill may be slow to arrive */
 };
 
 uint64_t
@@ -194,6 +202,62 @@ stat_and_check(struct mmap_lease *p, uint64_t deadline)
 	return false;
 }
 
+static struct span *
+find_written_fill(const struct mmap_lease *p)
+{
+	struct span *s;
+
+	TAILQ_FOREACH(s, &p->fills, entry)
+		if (!s->blocks_write && spans_overlap(s, &p->lower.written))
+			break;
+	return s;
+}
+
+/* Lowers the cached size, while the fills keep waiting. */
+static bool
+stat_and_withhold(struct mmap_lease *p)
+{
+	uint64_t most = p->lower.most;
+
+	if (!stat_and_check(p, env_now(p->env) + GIVE_UP_US))
+		return false;
+	p->lower.most = most;
+	p->lower.withheld = true;
+	return true;
+}
+
+/* mmap_lease_lower.9.  False if the size cannot be lowered. */
+static bool
+unblock_writer(struct mmap_lease *p, uint64_t deadline)
+{
+	unsigned polls = 0;
+	struct span *s;
+
+	while (p->lower.written.end > p->ip->size && p->cachers == 0 &&
+	    polls++ < WRITER_POLLS && await_last_task(p, deadline)) {
+		s = find_written_fill(p);
+		if (s != NULL && s->end - s->off == p->kernel->page) {
+			if (!stat_and_withhold(p))
+				return false;
+			s = find_written_fill(p);
+		}
+		if (s != NULL) {
+			s->blocks_write = true;
+			env_wake_all(p->env, &p->wq);
+		}
+		env_sleep(p->env, POLL_US);
+	}
+	p->lower.written.end = 0;
+	return true;
+}
+
+bool
+lower_lets_pass(const struct mmap_lease *p, const struct span *fill)
+{
+	return fill->blocks_write ||
+	    (p->lower.withheld && p->lower.resizers > 0);
+}
+
 static void
 unlend_if_unused(struct mmap_lease *p)
 {
@@ -220,7 +284,8 @@ make_attempt(struct mmap_lease *p)
 	while (error == 0 && is_changing(p) && !gfs_frozen(p->ip->fs) &&
 	    env_now(p->env) < deadline)
 		env_wait(p->env, &p->wq, env_now(p->env) + STUCK_US);
-	if (error == 0 && !is_changing(p) && is_too_large(p)) {
+	if (error == 0 && !is_changing(p) && is_too_large(p) &&
+	    unblock_writer(p, deadline)) {
 		blocked = await_last_task(p, deadline);
 		lowered = stat_and_check(p, env_now(p->env) + GIVE_UP_US);
 	}
@@ -229,7 +294,7 @@ make_attempt(struct mmap_lease *p)
 	env_yield(p->env);
 	while (p->lower.stats > 0)
 		env_wait(p->env, &p->wq, UINT64_MAX);
-	p->lower.holding = false;
+	p->lower.holding = p->lower.withheld = false;
 	unlend_if_unused(p);
 	env_wake_all(p->env, &p->wq);
 	return lowered && blocked;
@@ -357,7 +422,7 @@ lower_check_raise(struct mmap_lease *p)
 }
 
 int
-lower_await(struct mmap_lease *p)
+lower_await(struct mmap_lease *p, const struct span *fill)
 {
 	struct lowering *l = &p->lower;
 	unsigned releases = l->releases;
@@ -366,7 +431,8 @@ lower_await(struct mmap_lease *p)
 		return ENOMEM;
 	l->wanted = true;
 	env_wake_all(p->env, &p->wq);
-	while (l->running && lower_is_due(p) && releases == l->releases) {
+	while (l->running && lower_is_due(p) && releases == l->releases &&
+	    (fill == NULL || !lower_lets_pass(p, fill))) {
 		if (env_stopped())
 			return EINTR;
 		env_wait(p->env, &p->wq,
@@ -386,7 +452,7 @@ void
 mmap_lease_after_read(struct mmap_lease *p)
 {
 	if (has_old_pages(p))
-		(void)lower_await(p);
+		(void)lower_await(p, NULL);
 	(void)mmap_lease_push_size(p, false);
 }
 
@@ -410,7 +476,7 @@ mmap_lease_getattr(struct ginode *ip, struct stat *st)
 		p->kernel->pin(p->arg, p->id, true);
 		if ((size_most(p) > ip->size && lower_is_due(p)) ||
 		    has_old_pages(p))
-			error = lower_await(p);
+			error = lower_await(p, NULL);
 		else
 			again = raises++ < 2 && size_before_reply(p);
 		p->kernel->pin(p->arg, p->id, false);
@@ -437,8 +503,12 @@ lower_begin_resize(struct mmap_lease *p)
 	while (
 	    p->recalling && !p->draining && env_now(p->env) < began + STUCK_US)
 		env_wait(p->env, &p->wq, began + STUCK_US);
+	p->lower.resizers++;
+	if (p->lower.withheld)
+		env_wake_all(p->env, &p->wq); /* mmap_lease_lower.9 */
 	while (p->lower.stats > 0 && env_now(p->env) < began + BRIEF_US)
 		env_wait(p->env, &p->wq, began + BRIEF_US);
+	p->lower.resizers--;
 }
 
 void
@@ -460,6 +530,7 @@ void
 lower_end_resize(struct mmap_lease *p)
 {
 	p->lower.resizes = false;
+	p->lower.written.end = 0;
 	if (!p->lower.unfinished)
 		return;
 	p->lower.unfinished = false;

@@ -11,7 +11,8 @@
  *   truncation runs until its task has had the locked page.
  * - A task that takes another size from a reply waits for the locked page, and
  *   zeroes it from that size on.
- * - An append raises the cached size by its length when its task runs.
+ * - An append raises the cached size by its length when its task runs.  It may
+ *   first wait for its page, which can be a second one, past the file's end.
  */
 
 #include <errno.h>
@@ -51,8 +52,9 @@ enum program {
 	PROBE_ENDS = 4096, /* every other descriptor ends with its prober */
 	CHECKS_RAISE = 8192,
 	SENDS_LATE =
-	    16384,	 /* a sender locks the page long before its request */
-	OUTLASTS = 32768 /* a truncation outlasts its loan of the glock */
+	    16384,	  /* a sender locks the page long before its request */
+	OUTLASTS = 32768, /* a truncation outlasts its loan of the glock */
+	PAST_END = 65536  /* an append waits for the second page */
 };
 
 static struct gfs *fs[2];
@@ -69,6 +71,7 @@ static struct {
 	bool valid, locked, truncating, undoes, stop, ignores_raise;
 	bool awaits_drop; /* the next fill is late */
 	bool awaits_page; /* a call that discards sizes: the page is inexact */
+	bool second_locked;
 	enum task_state writer;
 	unsigned fibers, descriptors, probes, sends, timeouts, drops;
 } k;
@@ -594,6 +597,94 @@ send_late(void)
 	ATF_CHECK_EQ(10, k.size);
 }
 
+/* An append at a cached size in the second page, and what its task meets. */
+struct late_append {
+	const bool *lock;   /* of the page that it waits for */
+	uint64_t fill_from; /* PAGE, or 0 for read-ahead of both pages */
+	bool truncates;	    /* the task's next call */
+	uint64_t end;
+};
+
+static void
+finish_append(void *arg)
+{
+	const struct late_append *a = arg;
+	uint64_t began;
+
+	await_clear(a->lock);
+	k.writer = TASK_RUNNABLE;
+	env_sleep(vol_env(), TASK_US);
+	raise_size(a->end, "an append");
+	k.writer = TASK_ASLEEP;
+	if (!a->truncates)
+		return;
+	began = env_now(vol_env());
+	truncate_here();
+	k.writer = TASK_ASLEEP;
+	ATF_CHECK_MSG(env_now(vol_env()) - began < STALL_US / 4,
+	    "a truncation has waited for a stat(2) that waits for a fill");
+}
+
+/* Two programs get the lock of the second page before the writer does. */
+static void
+fill_second_page(void *arg)
+{
+	const struct late_append *a = arg;
+	char pages[2 * PAGE];
+	struct span s;
+	size_t got;
+	int error;
+
+	for (int i = 0; i < 2; i++) {
+		env_sleep(vol_env(), TASK_US);
+		error = mmap_lease_fill(lease, &s, SENDER, pages,
+		    sizeof(pages) - a->fill_from, a->fill_from, &got);
+		ATF_CHECK_EQ(a->fill_from == 0 ? EAGAIN : 0, error);
+		ATF_CHECK_MSG(error != 0 || k.size == here->size,
+		    "the second page is valid below the cached size");
+		mmap_lease_filled(lease, &s);
+	}
+	clear_flag(&k.second_locked);
+}
+
+static void
+append_past_end(struct late_append a)
+{
+	struct mmap_lease_write pw = { .task = WRITER,
+		.w = { .buf = "y", .len = 1, .append = true } };
+
+	resize_there(PAGE + 100);
+	resize_there(10);
+	pw.w.off = k.size;
+	a.end = k.size + 1;
+	ATF_REQUIRE_EQ(0, mmap_lease_write(lease, &pw));
+	mmap_lease_replied(lease, &pw);
+	k.writer = TASK_BUSY;
+	k.second_locked = a.lock == &k.second_locked;
+	ATF_REQUIRE(env_spawn(vol_env(), finish_append, &a, "task"));
+	if (k.second_locked)
+		ATF_REQUIRE(env_spawn(vol_env(), fill_second_page, &a, "fill"));
+	send_page();
+	ATF_CHECK_MSG(k.awaits_page || k.writer == TASK_ASLEEP,
+	    "the first page is filled before the append has raised the size");
+	env_sleep(vol_env(), HANG_US);
+	ATF_CHECK_EQ(a.truncates ? 0 : 11, k.size);
+}
+
+static void
+append_beside_fills(void)
+{
+	const bool *second = &k.second_locked;
+
+	append_past_end((struct late_append){ second, .fill_from = 0 });
+	append_past_end((struct late_append){ second, .fill_from = PAGE });
+	/* These two can show zeroes, but must leave the right size. */
+	k.awaits_page = true;
+	append_past_end(
+	    (struct late_append){ second, PAGE, .truncates = true });
+	append_past_end((struct late_append){ .lock = &k.locked });
+}
+
 static void
 check_raises(void)
 {
@@ -643,6 +734,8 @@ use_open_file(void)
 		send_late();
 	else if ((programs & OUTLASTS) != 0)
 		outlast_loan();
+	else if ((programs & PAST_END) != 0)
+		append_beside_fills();
 	else
 		race();
 	k.stop = true;
@@ -732,6 +825,7 @@ CASE(cached_writer, CACHES)
 CASE(ignored_raise, READ_ONLY | CHECKS_RAISE)
 CASE(late_request, SENDS_LATE)
 CASE(blocked_truncation, OUTLASTS)
+CASE(blocked_append, PAST_END)
 
 ATF_TP_ADD_TCS(tp)
 {
@@ -753,5 +847,6 @@ ATF_TP_ADD_TCS(tp)
 	ATF_TP_ADD_TC(tp, ignored_raise);
 	ATF_TP_ADD_TC(tp, late_request);
 	ATF_TP_ADD_TC(tp, blocked_truncation);
+	ATF_TP_ADD_TC(tp, blocked_append);
 	return atf_no_error();
 }
