@@ -251,7 +251,7 @@ signals_body() {
 	kill -TERM "$(ps -o ppid= "$(worker)")"
 	wait_unlocked
 	kill $pid
-	wait $pid
+	wait $pid || :
 	atf_check -s not-exit:0 -e match:'not connected|connection abort' touch mnt/two
 	atf_check umount -i mnt
 	atf_check -o empty ls -A mnt
