@@ -27,7 +27,8 @@
  *            the others recover its synced data from its journal.  A node that
  *            finds a member without a key has all members test the device.
  *            With FEATURE_0_6, the driver also waits for a reservation there:
- *            a failed repair may have left a key on only some paths.
+ *            a failed repair may have left a key on only some paths.  No agent
+ *            starts while a member is not heard: it may have begun to work.
  * unfence.5  An incarnation never registers a lost key on its own, whatever it
  *            reads from the disk.  It might see that all keys are gone, and be
  *            paused; the others register again, fence it (removing nothing) and
@@ -38,7 +39,8 @@
  * unfence.6  A lost node that could go on alone may have removed our key, and
  *            changed what our mounts have cached.  So when that node is fenced,
  *            confirmed or back, we check our key before any volume resumes
- *            here.  Without the key this incarnation ends.
+ *            here.  Without the key this incarnation ends.  With two_node, that
+ *            includes a node that was lost before we joined.
  * unfence.7  With driver: reservation, a reload may give this node a volume.
  *            We then register on that disk alone, also after DONE.  Until then
  *            no mount joins its lockspace (lspace_cover.6), so a fence that
@@ -471,6 +473,9 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 	u->device++;
 	u->checked = 0;
 	skip_to_needed(u);
+	if (unfence_done(u) && u->view.elect.two_node && view_forks(&u->view) &&
+	    u->fence_pending(u->arg, 0))
+		doubt_keys(u, 0, bus); /* unfence.6 */
 	if (unfence_done(u))
 		bus_note(bus, NOTE_UNFENCED, NULL, 0);
 	run_next(u, bus);

@@ -17,8 +17,8 @@ struct unfence;
 
 /*
  * used(arg, node, inc): has that incarnation used a lockspace?
- * fence_pending(arg, node): does a device still have to fence that node, or
- * does a repair run?  For node 0: can any lost node still write?
+ * fence_pending(arg, node): does a device still have to fence that node, does a
+ * repair run, or is a member silent?  For node 0: can a lost node still write?
  */
 struct unfence *unfence_new(const struct conf *, uint16_t self,
     bool (*used)(const void *, uint16_t, uint64_t),

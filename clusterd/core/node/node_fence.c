@@ -44,6 +44,19 @@ has_used_lockspace(const void *arg, uint16_t node, uint64_t inc)
 	return lspace_used_by(((const struct node *)arg)->lspace, node, inc);
 }
 
+/* unfence.4: a view can outlast its sessions, as in a race for a vote. */
+static bool
+hears_all_members(const struct node *n)
+{
+	const struct view *v = member_view(n->member);
+
+	for (unsigned i = 0; v != NULL && i < v->n; i++)
+		if (v->members[i].node != n->self &&
+		    !link_session(n->link, v->members[i].node, NULL))
+			return false;
+	return true;
+}
+
 static bool
 fence_pending(const void *arg, uint16_t node)
 {
@@ -52,7 +65,7 @@ fence_pending(const void *arg, uint16_t node)
 
 	if (node != 0)
 		return fencing_is_pending(n->fencing, node) ||
-		    node_repair_is_busy(n);
+		    !hears_all_members(n) || node_repair_is_busy(n);
 	for (unsigned i = 0; fencing_info(n->fencing, i, &fi); i++) {
 		if (fi.state != FS_DONE && fi.evidence != EVID_FABRIC &&
 		    view_find(member_view(n->member), fi.node) == NULL)

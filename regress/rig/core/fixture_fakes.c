@@ -207,6 +207,14 @@ link_paused_at(const struct link_layer *l)
 }
 
 bool
+link_session(const struct link_layer *l, uint16_t node, uint64_t *inc)
+{
+	if (inc != NULL)
+		*inc = l->inc[node];
+	return l->inc[node] != 0;
+}
+
+bool
 link_gone(const struct link_layer *l, uint16_t node, uint64_t inc)
 {
 	return false;
