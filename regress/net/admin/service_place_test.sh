@@ -53,7 +53,11 @@ moves_body() {
 
 	# An operator's start elsewhere is skipped; a stop here moves nothing.
 	must alpha 'systemctl start db && ! systemctl is-active db'
-	must gamma 'systemctl restart db && systemctl stop db'
+	# systemctl returns before the server has recorded its start.
+	soon gamma "grep -c . $D/starts.db | grep -x 1"
+	must gamma 'systemctl restart db'
+	soon gamma "grep -c . $D/starts.db | grep -x 2"
+	must gamma 'systemctl stop db'
 	shows alpha db '.state == "halted" and .node == "gamma"'
 	reports alpha SERVICE_DOWN
 	must alpha 'clustershell service db start'
