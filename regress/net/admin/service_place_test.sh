@@ -49,7 +49,9 @@ moves_body() {
 	runs_on gamma db
 	is_announced gamma
 	has_spares alpha db 'alpha, beta'
-	must alpha 'clustershell status | grep -i services && clustershell health'
+	must alpha 'clustershell status | grep -i services'
+	# health warns until the daemon has tested the fence device.
+	soon alpha 'clustershell health'
 
 	# An operator's start elsewhere is skipped; a stop here moves nothing.
 	must alpha 'systemctl start db && ! systemctl is-active db'
