@@ -376,8 +376,11 @@ show_refused(const struct node *nd, char *text, size_t size)
 	const char *advice = "has sent with another key: compare the key files";
 	struct link_info info;
 
-	/* The first release cannot fetch the cluster's file, or supply it. */
-	for (unsigned i = 0; other == 0 && i < nd->conf->nnodes; i++) {
+	/*
+	 * The first release cannot fetch the cluster's file, or supply it.  A
+	 * node that is refused for its file shares a key with this one.
+	 */
+	for (unsigned i = 0; i < nd->conf->nnodes; i++) {
 		link_get(nd->link, nd->conf->nodes[i].id, 0, &info);
 		if (!info.other_conf)
 			continue;
@@ -385,6 +388,7 @@ show_refused(const struct node *nd, char *text, size_t size)
 		advice =
 		    "has another cluster.yaml: copy one file to all nodes, "
 		    "and restart clusterd where it changed";
+		break;
 	}
 	if (other != 0)
 		snprintf(text, size, "%s %s", show_name(nd, other), advice);
