@@ -250,6 +250,13 @@ has_lost_rival(const struct view *v)
 	return false;
 }
 
+static bool
+is_split_pair(const struct view *v)
+{
+	return v->elect.two_node && view_forks(v) &&
+	    v->tally.votes < electorate_votes(&v->elect);
+}
+
 bool
 unfence_has(const struct unfence *u, unsigned device)
 {
@@ -473,7 +480,7 @@ unfence_finished(struct unfence *u, uint32_t req, bool ok,
 	u->device++;
 	u->checked = 0;
 	skip_to_needed(u);
-	if (unfence_done(u) && u->view.elect.two_node && view_forks(&u->view) &&
+	if (unfence_done(u) && is_split_pair(&u->view) &&
 	    u->fence_pending(u->arg, 0))
 		doubt_keys(u, 0, bus); /* unfence.6 */
 	if (unfence_done(u))

@@ -390,8 +390,43 @@ ATF_TC_BODY(lockspaces_wait, tc)
 	end();
 }
 
+/* Unfences node 1 of a pair while the fence of another node is pending. */
+static bool
+doubts_key_with_votes(unsigned votes)
+{
+	static const char *const agents[] = { "fence_scsi" };
+	struct unfence *u = make(agents, 1);
+	struct view view = { .epoch = 1,
+		.primary = true,
+		.tally = { .votes = votes, .rule = VOTE_TWO_NODE },
+		.elect = { .two_node = true, .n = 2 } };
+	struct note n = { .type = NOTE_VIEW, .view = &view };
+	bool doubts;
+
+	for (uint16_t i = 0; i < 2; i++)
+		view.elect.v[i] =
+		    (struct voter){ .node = i + 1, .votes = 1, .counts = true };
+	is_sought = false;
+	unfence_note(u, &n, &bus);
+	notify(u, NOTE_SYNCED, 1, true);
+	is_sought = true;
+	unfence_finished(u, asked(0), true, FENCE_FABRIC, "", &bus);
+	doubts = unfence_doubts_key(u);
+	drop(u);
+	return doubts;
+}
+
+/* In a complete pair, the pending fence is that of a node without a vote. */
+ATF_TC_WITHOUT_HEAD(split_pair);
+ATF_TC_BODY(split_pair, tc)
+{
+	ATF_CHECK(doubts_key_with_votes(1));
+	ATF_CHECK(!doubts_key_with_votes(2));
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, split_pair);
 	ATF_TP_ADD_TC(tp, after_joining);
 	ATF_TP_ADD_TC(tp, after_the_fence);
 	ATF_TP_ADD_TC(tp, until_it_works);
