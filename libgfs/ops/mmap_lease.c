@@ -519,9 +519,12 @@ mmap_lease_fallocate(struct mmap_lease *p, int mode, uint64_t off, uint64_t len)
 	bool zeroes =
 	    (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
 	struct span gate = span_of(p, off, len);
-	int error = zeroes ? close_for_change(p, &gate) : 0;
+	int error;
 
-	if (error != 0)
+	/* mmap_lease_lower.9: the gate waits for a running stat(2). */
+	if (zeroes && (mode & FALLOC_FL_KEEP_SIZE) == 0)
+		lower_begin_resize(p);
+	if (zeroes && (error = close_for_change(p, &gate)) != 0)
 		return error;
 	lower_begin_resize(p);
 	error = gfs_fallocate(p->ip, mode, off, len);

@@ -45,7 +45,7 @@
  *     lowered size.  Read-ahead is refused, since its other pages would stay
  *     valid.  All other fills wait until the writer has raised the size, and
  *     stat(2) waits for them.  A call that makes the kernel discard replies
- *     must not wait for that stat(2): a truncation lets all fills pass, and
+ *     must not wait for that stat(2): a resize lets all fills pass, and
  *     the rule does not apply beside a cached writer.
  */
 

@@ -16,6 +16,7 @@
  */
 
 #include <errno.h>
+#include <fcntl.h>
 
 #include "libgfs/ops/mmap_lease_int.h"
 #include "regress/rig/gfs/lock_sim.h"
@@ -353,11 +354,11 @@ truncate_here(void)
 }
 
 static void
-extend_here(void)
+extend_here(int mode)
 {
 	k.truncating = true;
 	lag(WAY_US);
-	ATF_REQUIRE_EQ(0, mmap_lease_fallocate(lease, 0, 0, PAGE));
+	ATF_REQUIRE_EQ(0, mmap_lease_fallocate(lease, mode, 0, PAGE));
 	k.writer = TASK_RUNNABLE;
 	await_processor();
 	raise_size(PAGE, "an extension");
@@ -372,7 +373,7 @@ change_here(void)
 	    ((programs & TRUNCATES) != 0 && rnd_below(&rnd, 8) == 0))
 		truncate_here();
 	else if ((programs & EXTENDS) != 0)
-		extend_here();
+		extend_here(0);
 	else if ((programs & APPENDS) != 0)
 		append_byte();
 	k.writer = TASK_ASLEEP;
@@ -599,9 +600,9 @@ send_late(void)
 
 /* An append at a cached size in the second page, and what its task meets. */
 struct late_append {
-	const bool *lock;   /* of the page that it waits for */
-	uint64_t fill_from; /* PAGE, or 0 for read-ahead of both pages */
-	bool truncates;	    /* the task's next call */
+	const bool *lock;	/* of the page that it waits for */
+	uint64_t fill_from;	/* PAGE, or 0 for read-ahead of both pages */
+	bool truncates, zeroes; /* the task's next call */
 	uint64_t end;
 };
 
@@ -616,13 +617,16 @@ finish_append(void *arg)
 	env_sleep(vol_env(), TASK_US);
 	raise_size(a->end, "an append");
 	k.writer = TASK_ASLEEP;
-	if (!a->truncates)
+	if (!a->truncates && !a->zeroes)
 		return;
 	began = env_now(vol_env());
-	truncate_here();
+	if (a->truncates)
+		truncate_here();
+	else
+		extend_here(FALLOC_FL_ZERO_RANGE);
 	k.writer = TASK_ASLEEP;
 	ATF_CHECK_MSG(env_now(vol_env()) - began < STALL_US / 4,
-	    "a truncation has waited for a stat(2) that waits for a fill");
+	    "a resize has waited for a stat(2) that waits for a fill");
 }
 
 /* Two programs get the lock of the second page before the writer does. */
@@ -668,7 +672,7 @@ append_past_end(struct late_append a)
 	ATF_CHECK_MSG(k.awaits_page || k.writer == TASK_ASLEEP,
 	    "the first page is filled before the append has raised the size");
 	env_sleep(vol_env(), HANG_US);
-	ATF_CHECK_EQ(a.truncates ? 0 : 11, k.size);
+	ATF_CHECK_EQ(a.truncates ? 0 : a.zeroes ? PAGE : 11, k.size);
 }
 
 static void
@@ -678,10 +682,11 @@ append_beside_fills(void)
 
 	append_past_end((struct late_append){ second, .fill_from = 0 });
 	append_past_end((struct late_append){ second, .fill_from = PAGE });
-	/* These two can show zeroes, but must leave the right size. */
+	/* These three can show zeroes, but must leave the right size. */
 	k.awaits_page = true;
 	append_past_end(
 	    (struct late_append){ second, PAGE, .truncates = true });
+	append_past_end((struct late_append){ second, PAGE, .zeroes = true });
 	append_past_end((struct late_append){ .lock = &k.locked });
 }
 
