@@ -250,11 +250,16 @@ has_lost_rival(const struct view *v)
 	return false;
 }
 
+/* An absent voter can go on alone, even if its votes no longer count here. */
 static bool
 is_split_pair(const struct view *v)
 {
-	return v->elect.two_node && view_forks(v) &&
-	    v->tally.votes < electorate_votes(&v->elect);
+	const struct electorate *e = &v->elect;
+
+	for (unsigned i = 0; e->two_node && i < e->n; i++)
+		if (e->v[i].votes > 0 && view_find(v, e->v[i].node) == NULL)
+			return view_forks(v);
+	return false;
 }
 
 bool

@@ -392,20 +392,24 @@ ATF_TC_BODY(lockspaces_wait, tc)
 
 /* Unfences node 1 of a pair while the fence of another node is pending. */
 static bool
-doubts_key_with_votes(unsigned votes)
+doubts_key(unsigned present, bool second_counts)
 {
 	static const char *const agents[] = { "fence_scsi" };
 	struct unfence *u = make(agents, 1);
 	struct view view = { .epoch = 1,
 		.primary = true,
-		.tally = { .votes = votes, .rule = VOTE_TWO_NODE },
-		.elect = { .two_node = true, .n = 2 } };
+		.n = present,
+		.tally = { .votes = present, .rule = VOTE_TWO_NODE },
+		.elect = { .two_node = true, .n = 3 } };
 	struct note n = { .type = NOTE_VIEW, .view = &view };
 	bool doubts;
 
-	for (uint16_t i = 0; i < 2; i++)
-		view.elect.v[i] =
-		    (struct voter){ .node = i + 1, .votes = 1, .counts = true };
+	for (uint16_t i = 0; i < 3; i++) {
+		view.members[i].node = view.elect.v[i].node = i + 1;
+		view.members[i].inc = (i + 1) * UINT64_C(10);
+		view.elect.v[i].votes = i < 2;
+		view.elect.v[i].counts = i != 1 || second_counts;
+	}
 	is_sought = false;
 	unfence_note(u, &n, &bus);
 	notify(u, NOTE_SYNCED, 1, true);
@@ -420,8 +424,9 @@ doubts_key_with_votes(unsigned votes)
 ATF_TC_WITHOUT_HEAD(split_pair);
 ATF_TC_BODY(split_pair, tc)
 {
-	ATF_CHECK(doubts_key_with_votes(1));
-	ATF_CHECK(!doubts_key_with_votes(2));
+	ATF_CHECK(doubts_key(1, true));
+	ATF_CHECK(doubts_key(1, false));
+	ATF_CHECK(!doubts_key(2, true));
 }
 
 ATF_TP_ADD_TCS(tp)
