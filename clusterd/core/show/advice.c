@@ -228,7 +228,7 @@ describe_return(const struct node *nd, bool loser, char *text, size_t size)
 		show_firewall(nd, raw, text, size);
 		return;
 	}
-	if (!q.quorate && show_refused(nd, raw, sizeof(raw)) != 0)
+	if ((!q.quorate || loser) && show_refused(nd, raw, sizeof(raw)) != 0)
 		len = (size_t)snprintf(text, size, "%.160s; ", raw);
 	else if (!q.quorate && !loser && lacks_device(nd, &q))
 		len = (size_t)snprintf(text, size, "%s; otherwise ",
