@@ -343,12 +343,14 @@ static void
 on(struct sim *s, unsigned i, bool is_current)
 {
 	struct sim_reserve *r = s->reserve;
+	const bool had_key = r->n[i].key;
 
 	r->n[i].key = true;
 	r->n[i].stale = PLUG_UNKNOWN;
 	r->n[i].missed = 0;
 	r->n[i].partial = false;
-	chk_key(s, i);
+	if (is_current || !had_key)
+		chk_key(s, i);
 	if (r->held)
 		return;
 	if (is_current)
