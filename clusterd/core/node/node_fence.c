@@ -44,16 +44,24 @@ has_used_lockspace(const void *arg, uint16_t node, uint64_t inc)
 	return lspace_used_by(((const struct node *)arg)->lspace, node, inc);
 }
 
-/* unfence.4: a view can outlast its sessions, as in a race for a vote. */
+/*
+ * unfence.4.  A view can outlast its sessions, as in a race for a vote, and a
+ * session can outlast a pause of this node.
+ */
 static bool
 hears_all_members(const struct node *n)
 {
 	const struct view *v = member_view(n->member);
 
-	for (unsigned i = 0; v != NULL && i < v->n; i++)
-		if (v->members[i].node != n->self &&
-		    !link_session(n->link, v->members[i].node, NULL))
+	for (unsigned i = 0; v != NULL && i < v->n; i++) {
+		const struct view_member *m = &v->members[i];
+		uint64_t at = link_vouched(n->link, m->node, m->inc, v->epoch);
+
+		if (m->node != n->self &&
+		    (!link_session(n->link, m->node, NULL) ||
+			(at != 0 && at + lease_length(n->conf) <= n->now)))
 			return false;
+	}
 	return true;
 }
 
