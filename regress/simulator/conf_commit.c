@@ -74,8 +74,9 @@ struct sim_revise {
 		uint64_t starters;   /* bit set: nodes that started with it */
 		bool far;	     /* as if it changed all addresses */
 		uint8_t sig[SIG_LEN];
-		unsigned after; /* its first predecessor */
+		unsigned after; /* its first predecessor, or that of a reload */
 		bool seen;	/* active somewhere */
+		bool again;	/* a person has reloaded it since */
 		unsigned trial; /* its unconfirmed form, or NOTHING */
 		/*
 		 * If unconfirmed: its confirmed form and the rollback version;
@@ -622,6 +623,7 @@ reload(struct sim *s, const struct sim_event *e)
 	sim_trace(s, "n%u reloads version %u%s", s->nodes[e->node].id, f->file,
 	    e->gen == NOTHING ? ", with which all have started" : "");
 	r->v[f->file].reloaded = true;
+	r->v[f->file].again |= r->v[f->file].seen && e->gen != NOTHING;
 	propose(s, e->node, &ev, f->file, NOTHING);
 }
 
@@ -799,7 +801,7 @@ first_seen(struct sim *s, struct era *e, uint64_t text, unsigned i)
 	struct sim_revise *r = s->conf_commit;
 	unsigned j, k = named(r, text);
 
-	if (e->n > 0 && k != NOTHING && !r->v[k].seen)
+	if (e->n > 0 && k != NOTHING && (!r->v[k].seen || r->v[k].again))
 		r->v[k].after = named(r, e->texts[e->n - 1]);
 	/* After a full stop an edited file may replace any active one. */
 	for (j = 0; e->n == 0 && j < s->n; j++)
