@@ -19,6 +19,10 @@
  *     unless the view can fork, or the leader was alone (fencing_recall()): a
  *     later incarnation may have regained its key then.  In each case the fence
  *     restarts at its first level.
+ * fencing_cut.4  With two_node, a lost voter that is not off may win the race,
+ *     also after it was cut off.  A node without a vote ends if it loses the
+ *     other voter meanwhile.  Otherwise it would give that voter's next
+ *     incarnation quorum, and the old result of the fence.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -149,4 +153,32 @@ cut_recall(const struct fencing *f, struct victim *v, struct bus *bus)
 		if (r->cut && r->node == v->node && r->inc == v->inc)
 			mark_cut(v, "it was cut off before all nodes stopped",
 			    bus);
+}
+
+static bool
+is_voter(const struct fencing *f, uint16_t node)
+{
+	const struct voter *v = electorate_voter(&f->view.elect, node);
+
+	return v != NULL && v->votes > 0;
+}
+
+/* fencing_cut.4 */
+bool
+cut_is_outdated(const struct fencing *f, const struct view *next)
+{
+	if (!f->view.elect.two_node)
+		return false;
+	for (unsigned i = 0; i < f->view.n; i++) {
+		const struct view_member *m = &f->view.members[i];
+
+		if (is_voter(f, m->node) && view_has(next, m->node, m->inc))
+			return false;
+	}
+	for (const struct victim *v = f->v; v < f->v + f->n; v++)
+		if ((v->state != FS_DONE || v->evidence == EVID_FABRIC) &&
+		    !v->rejoined && is_voter(f, v->node) &&
+		    view_find(next, v->node) == NULL)
+			return true;
+	return false;
 }
