@@ -801,8 +801,11 @@ first_seen(struct sim *s, struct era *e, uint64_t text, unsigned i)
 	struct sim_revise *r = s->conf_commit;
 	unsigned j, k = named(r, text);
 
-	if (e->n > 0 && k != NOTHING && (!r->v[k].seen || r->v[k].again))
-		r->v[k].after = named(r, e->texts[e->n - 1]);
+	if (e->n > 0 && k != NOTHING) {
+		if (!r->v[k].seen || (r->v[k].again && !descends(r, text)))
+			r->v[k].after = named(r, e->texts[e->n - 1]);
+		r->v[k].again = false;
+	}
 	/* After a full stop an edited file may replace any active one. */
 	for (j = 0; e->n == 0 && j < s->n; j++)
 		if (r->nodes[j].cold && mean_same(r, r->nodes[j].runs, k))

@@ -529,14 +529,9 @@ fencing_stop_agents(struct fencing *f, struct bus *bus)
 static void
 new_view(struct fencing *f, const struct view *view, struct bus *bus)
 {
-	static const char why[] =
-	    "it has no vote, and has lost the only voter of its view while the "
-	    "other voter may still run; see: status";
 	const struct view_member *me = view_find(view, f->self);
 	bool back = comes_back(f, view, f->primary);
 
-	if (cut_is_outdated(f, view))
-		bus_note(bus, NOTE_DIE, why, sizeof(why));
 	f->synced = f->wedged = false;
 	f->primary = view->primary;
 	alive_new_view(f, bus);

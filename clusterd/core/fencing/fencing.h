@@ -89,6 +89,9 @@ bool	 fencing_set_mark(struct fencing *, uint16_t node, bool marked);
 bool	 fencing_has_mark(const struct fencing *, uint16_t node);
 /* This incarnation has lost a fence, and runs no device from now on. */
 void	 fencing_concede(struct fencing *, struct bus *);
+/* Ends this incarnation if it must not join that view (fencing_cut.4). */
+void	 fencing_check_view(const struct fencing *, const struct view *next,
+	    struct bus *);
 void	 fencing_timer(struct fencing *, struct bus *);
 uint64_t fencing_deadline(const struct fencing *);
 void	 fencing_check(const struct fencing *);

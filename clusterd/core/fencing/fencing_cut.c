@@ -20,9 +20,9 @@
  *     later incarnation may have regained its key then.  In each case the fence
  *     restarts at its first level.
  * fencing_cut.4  With two_node, a lost voter that is not off may win the race,
- *     also after it was cut off.  A node without a vote ends if it loses the
- *     other voter meanwhile.  Otherwise it would give that voter's next
- *     incarnation quorum, and the old result of the fence.
+ *     also after it was cut off.  A node without a vote must not give a new
+ *     incarnation of the other voter quorum, or the old result of the fence.
+ *     So it ends before it is ready for such a view, unless that is an override.
  *
  * clusterd-protocol(7), section 8.2.
  */
@@ -163,22 +163,46 @@ is_voter(const struct fencing *f, uint16_t node)
 	return v != NULL && v->votes > 0;
 }
 
-/* fencing_cut.4 */
-bool
-cut_is_outdated(const struct fencing *f, const struct view *next)
+/* Is a voter outside the next view not known to be off? */
+static bool
+may_have_rival(const struct fencing *f, const struct view *next)
 {
-	if (!f->view.elect.two_node)
-		return false;
-	for (unsigned i = 0; i < f->view.n; i++) {
-		const struct view_member *m = &f->view.members[i];
+	const struct electorate *e = &f->view.elect;
 
-		if (is_voter(f, m->node) && view_has(next, m->node, m->inc))
-			return false;
-	}
+	for (const struct voter *v = e->v; v < e->v + e->n; v++)
+		if (!f->has_state && v->votes > 0 &&
+		    view_find(next, v->node) == NULL)
+			return true;
+	for (unsigned i = 0; i < next->nlost; i++)
+		if (!next->lost[i].clean && is_voter(f, next->lost[i].node) &&
+		    view_find(next, next->lost[i].node) == NULL)
+			return true;
 	for (const struct victim *v = f->v; v < f->v + f->n; v++)
 		if ((v->state != FS_DONE || v->evidence == EVID_FABRIC) &&
 		    !v->rejoined && is_voter(f, v->node) &&
 		    view_find(next, v->node) == NULL)
 			return true;
 	return false;
+}
+
+/* fencing_cut.4 */
+void
+fencing_check_view(const struct fencing *f, const struct view *next,
+    struct bus *bus)
+{
+	static const char why[] =
+	    "it has no vote, and one voter has restarted while the other may "
+	    "still run; see: status";
+
+	if (!f->view.elect.two_node || !next->primary ||
+	    next->tally.rule == VOTE_OVERRIDE)
+		return;
+	for (unsigned i = 0; i < f->view.n; i++) {
+		const struct view_member *m = &f->view.members[i];
+
+		if (is_voter(f, m->node) && view_has(next, m->node, m->inc))
+			return;
+	}
+	if (may_have_rival(f, next))
+		bus_note(bus, NOTE_DIE, why, sizeof(why));
 }

@@ -303,8 +303,6 @@ void	 cut_received(struct fencing *, struct victim *, const char *text,
 void	 cut_resume(struct fencing *, struct victim *, struct bus *);
 /* A primary view begins: adapts the entries to its features. */
 void	 cut_view(struct fencing *, struct bus *);
-/* Would this node carry a fence race into a view without the voter that ran it? */
-bool	 cut_is_outdated(const struct fencing *, const struct view *next);
 /* For each new entry of a view. */
 void	 cut_recall(const struct fencing *, struct victim *, struct bus *);
 

@@ -57,9 +57,13 @@ hears_all_members(const struct node *n)
 		const struct view_member *m = &v->members[i];
 		uint64_t at = link_vouched(n->link, m->node, m->inc, v->epoch);
 
-		if (m->node != n->self &&
-		    (!link_session(n->link, m->node, NULL) ||
-			(at != 0 && at + lease_length(n->conf) <= n->now)))
+		if (m->node == n->self)
+			continue;
+		if (!link_session(n->link, m->node, NULL))
+			return false;
+		/* A stopped clock clears the vouches, and a new view has none. */
+		if (at == 0 ? link_paused_at(n->link) != 0 :
+			      at + lease_length(n->conf) <= n->now)
 			return false;
 	}
 	return true;

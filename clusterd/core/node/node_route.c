@@ -451,6 +451,7 @@ static void
 handle_lease(struct node *n, const struct note *note)
 {
 	if (note->type == NOTE_VOUCH) {
+		fencing_check_view(n->fencing, note->vouch.view, &n->bus);
 		lease_note(n->lease, note, &n->bus);
 		return;
 	}
