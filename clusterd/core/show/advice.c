@@ -13,7 +13,8 @@
  *           the node with the longest head start, and then the lowest id.  The
  *           step's text excepts a side that has fenced the other.  Such a side
  *           orders a node without votes off only if no other side has quorum:
- *           the fenced voter can boot, and join that node.
+ *           the fenced voter can boot, and join that node.  The same holds for
+ *           a voter that is cut off, while that node can still win for it.
  * advice.4  No key is registered while a lost node may still write, or while
  *           this node does not know why its own key is gone (node_key.2).
  * advice.5  No node is restarted while a voter is missing: it might not regain
@@ -300,7 +301,8 @@ describe_fence(const struct node *nd, uint16_t node, bool rival, char *text,
 		first = "";
 	if (rival)
 		describe_race(nd, name, text, size);
-	else if (can_split(nd) && !has_votes(nd, node) &&
+	else if (can_split(nd) &&
+	    (!has_votes(nd, node) || find_fence(nd, 0, &f)) &&
 	    list_voters(nd, false, voters) > 0) /* advice.3 */
 		(void)snprintf(text, size,
 		    "if %s has quorum, follow its status; otherwise, for %s: "
