@@ -110,6 +110,9 @@ sick_draw(struct sim *s)
 	k->loss = (unsigned)draw(s, k->scope == ALL_PATHS ? 10 : 30,
 	    k->kind == SICK_LARGE ? 120 : 99);
 	k->length = s->conf->heartbeat_us * draw(s, 1, 24);
+	/* In step with the heartbeats, flapping hits the nodes unequally. */
+	if (k->kind == SICK_FLAP && k->scope == ALL_PATHS)
+		k->length += s->conf->heartbeat_us * 38 / 100;
 	k->duration = s->until;
 	s->until = UINT64_MAX / 2; /* see begin() */
 	memset(s->profile.weight, 0, sizeof(s->profile.weight));
