@@ -185,6 +185,9 @@ ATF_TC_BODY(one_hangs, tc)
 	a = disk_io_new(t.loop, opener_start(t.conf->qdevice.path));
 	b = disk_io_new(t.loop, opener_start(t.conf->qdevice.path));
 	disk_io_begin(a, true, hangs, over, &first);
+	/* Its opener is a process, which may run late. */
+	while (disk_io_state(a) != DISK_WORKS)
+		loop_once(t.loop);
 	for (i = 1; i <= 50; i++) {
 		disk_io_begin(b, i % 2 == 0, reads, over, &second);
 		while (done < i)
