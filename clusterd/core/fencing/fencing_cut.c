@@ -22,7 +22,7 @@
  * fencing_cut.4  With two_node, a lost voter that is not off may win the race,
  *     also after it was cut off.  A node without a vote must not give a new
  *     incarnation of the other voter quorum, or the old result of the fence.
- *     So it ends before it is ready for such a view, unless that is an override.
+ *     So it ends before it is ready for such a view, except for an override.
  *
  * clusterd-protocol(7), section 8.2.
  */

@@ -61,7 +61,7 @@ hears_all_members(const struct node *n)
 			continue;
 		if (!link_session(n->link, m->node, NULL))
 			return false;
-		/* A stopped clock clears the vouches, and a new view has none. */
+		/* A stopped clock clears the vouches; a new view has none. */
 		if (at == 0 ? link_paused_at(n->link) != 0 :
 			      at + lease_length(n->conf) <= n->now)
 			return false;
