@@ -139,7 +139,8 @@ try_attached_disk() {
 	must "$holder" "virsh detach-disk web sda && sed -i /extra/d $XML"
 	soon "$holder" "grep -x left=$G/extra $XML.disks"
 	undo_by_xml "$add" 'has left .*/extra'
-	must gamma "clustershell service web stop && cp $D/good $XML && rm $G/extra $XML.disks"
+	# The record follows a boot, and a stop does not wait for it.
+	must gamma "clustershell service web stop && cp $D/good $XML && rm -f $G/extra $XML.disks"
 	soon gamma 'clustershell service web start'
 }
 
