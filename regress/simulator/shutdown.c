@@ -52,6 +52,7 @@ struct sim_shutdown {
 	uint64_t battery; /* it is empty then */
 	uint64_t grants, unblock_at;
 	struct electorate elect;
+	bool tie_moved; /* to a node that stopped later */
 	struct parent parents[SIM_NODES_MAX];
 };
 
@@ -219,13 +220,16 @@ static bool
 has_quorum(const struct sim *s, int alone)
 {
 	struct vote_nodes voters = { .n = 0 }, none = { .n = 0 };
+	struct electorate elect = s->shutdown->elect;
 	struct tally t;
 
+	if (alone < 0 && s->shutdown->tie_moved)
+		elect.tie = 0;
 	for (unsigned i = 0; i < s->n; i++)
 		if (alone < 0 ? !s->shutdown->parents[i].stays_off :
 				(int)i == alone)
 			vote_add(&voters, s->nodes[i].id);
-	return electorate_wins(&s->shutdown->elect, &voters, &none, &t);
+	return electorate_wins(&elect, &voters, &none, &t);
 }
 
 static void
@@ -253,7 +257,7 @@ start_majority(struct sim *s)
 static void
 check_stopping(struct sim *s)
 {
-	const struct sim_shutdown *d = s->shutdown;
+	struct sim_shutdown *d = s->shutdown;
 	bool all_off = true;
 
 	for (unsigned i = 0; i < s->n; i++) {
@@ -267,6 +271,8 @@ check_stopping(struct sim *s)
 		if (!node_on(s, i))
 			continue;
 		all_off = false;
+		d->tie_moved |= s->nodes[i].view.primary &&
+		    s->nodes[i].view.elect.tie != d->elect.tie;
 		if (s->now >
 		    d->last_signal + (d->strict ? END_CALM : END_FAULTS))
 			sim_fail(s, INV_ENDS, "n%u does not end", i + 1);
