@@ -561,6 +561,9 @@ bool	 sick_awaits_verdict(const struct member *, uint64_t now);
 bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
 
 /* member_vote.c: M_COMMAND quorum-unblock, quorum-override. */
+/* Avoids the joiners that the proposal omits; see member_sick.8. */
+void	 sick_omit_joiners(struct member *, const struct node_set *,
+	    uint64_t now);
 void	 vote_command(struct member *, const struct note *, struct bus *);
 /* MM_FORCE, and MM_FORCED. */
 void	 vote_take_command(struct member *, const struct note *, struct rbuf *,

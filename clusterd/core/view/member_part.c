@@ -81,6 +81,10 @@ may_coordinate(struct member *m, const struct node_set *s, uint16_t node,
 		return false;
 	p->avoid_until = p->refused_until = 0;
 	member_survey(m, now);
+	if (m->want_coord == m->self) {
+		sick_omit_joiners(m, s, now);
+		member_survey(m, now);
+	}
 	/* Our own round would end the one we take part in. */
 	return m->want_coord != m->self;
 }

@@ -36,6 +36,9 @@
  *     members know this rule and the node knows probation.  Its probation then
  *     lasts at least for the rest of the hold, unless quorum needs the node.
  *     The exception is the hold for failed admissions (H4 of member_hold.c).
+ * member_sick.8  A joiner's status may be old.  So a member that would
+ *     coordinate a view with that joiner omits it too, if most others follow a
+ *     proposal that has quorum without it.
  *
  * clusterd-protocol(7), section 6.15.
  */
@@ -414,4 +417,29 @@ sick_disputes(struct member *m, const struct node_set *proposed, uint64_t now)
 		return sick_awaits_verdict(m, now); /* member_sick.4 */
 	}
 	return false;
+}
+
+/* member_sick.8 */
+void
+sick_omit_joiners(struct member *m, const struct node_set *proposed,
+    uint64_t now)
+{
+	uint64_t members = get_bit(m->npeers);
+	struct peer *p;
+
+	for (unsigned i = 0; i < m->npeers; i++) {
+		p = &m->peers[i];
+		if (set_has(proposed, p->node, p->inc) &&
+		    view_has(&m->view, p->node, p->inc))
+			members |= get_bit(i);
+	}
+	if (!rules_apply(m) ||
+	    !has_quorum(m, members, m->view.device && !is_device_unusable(m)))
+		return;
+	for (p = m->peers; p < m->peers + m->npeers; p++) {
+		if (!set_has(proposed, p->node, p->inc) &&
+		    !view_has(&m->view, p->node, p->inc))
+			p->avoid_until = MAX(p->avoid_until,
+			    now + member_step_limit(m->conf));
+	}
 }
