@@ -418,6 +418,7 @@ peer_up(struct member *m, struct peer *p, const struct note *note,
 	}
 	/* What the operator vouched for is not so. */
 	m->force = FORCE_NONE;
+	device_end_pause(m);
 	p->up = true;
 	p->known = p->told = p->hears_us = false;
 	p->inc = note->inc;

@@ -234,6 +234,7 @@ struct round {
 	uint64_t	 limit;		/* ... for an engine that is stalled */
 	uint64_t	 join_until;	/* ... for a joiner; or UINT64_MAX */
 	unsigned	 attempt;
+	unsigned	 outbid;	/* attempts that the device refused */
 	const struct conf *revised;	/* the view's new file, or NULL */
 	char		 cause[CAUSE_LEN];
 };
@@ -526,6 +527,7 @@ uint64_t provider_deadline(const struct member *);
 /* READY for a view, or in it: the device must know that view from now on. */
 void	 device_ready(struct member *, const struct view *);
 void	 device_entered(struct member *);
+void	 device_end_pause(struct member *);
 /* Has the device a vote on what comes after that view? (E5, E8) */
 bool	 device_able(const struct round *, const struct prim_id *);
 /* Do the device and a member agree that the base had that member alone? */
@@ -559,11 +561,11 @@ void	 sick_update(struct member *, struct bus *);
 bool	 sick_awaits_verdict(const struct member *, uint64_t now);
 /* True if the proposal omits a member that we hear; see member_sick.4. */
 bool	 sick_disputes(struct member *, const struct node_set *, uint64_t now);
-
-/* member_vote.c: M_COMMAND quorum-unblock, quorum-override. */
 /* Avoids the joiners that the proposal omits; see member_sick.8. */
 void	 sick_omit_joiners(struct member *, const struct node_set *,
 	    uint64_t now);
+
+/* member_vote.c: M_COMMAND quorum-unblock, quorum-override. */
 void	 vote_command(struct member *, const struct note *, struct bus *);
 /* MM_FORCE, and MM_FORCED. */
 void	 vote_take_command(struct member *, const struct note *, struct rbuf *,

@@ -25,6 +25,9 @@
  * member_qdevice.4  A view without quorum is outvoted if the device has recorded a
  *     later view than our last primary one, and that has none of our members.
  *     The coordinator says so in its status.  Only gateways act on it.
+ * member_qdevice.5  A second refusal by the device shows a rival.  The
+ *     coordinator then pauses for the two requests that the rival needs for its
+ *     view.  A new session or view ends the pause, and a watchdog shortens it.
  *
  * clusterd-protocol(7), sections 6.7 and 6.11.
  */
@@ -349,11 +352,21 @@ device_view(struct member *m, const struct ballot *b, const struct view *v,
 	wbuf_free(&w);
 }
 
+/* member_qdevice.5 */
+void
+device_end_pause(struct member *m)
+{
+	if (m->round.outbid > 1)
+		m->retry_at = m->now;
+	m->round.outbid = 0;
+}
+
 void
 device_entered(struct member *m)
 {
 	const struct view *v = &m->view;
 
+	device_end_pause(m);
 	m->device_due = false;
 	if (!v->primary || !v->device)
 		return;
@@ -495,6 +508,18 @@ member_await_witness_key(struct member *m, uint8_t gen, uint64_t now)
 	member_timers(m);
 }
 
+/* member_qdevice.5 */
+static uint64_t
+get_retry_pause(const struct member *m)
+{
+	uint64_t us = m->round.outbid > 1 ? 2 * m->device.took : 0;
+
+	/* A node feeds no watchdog meanwhile. */
+	if (m->armed != 0)
+		us = MIN(us, wdrule_grace(m->armed) / 8);
+	return MAX(m->conf->heartbeat_us / 2, us);
+}
+
 void
 round_device(struct member *m, struct bus *bus)
 {
@@ -506,7 +531,8 @@ round_device(struct member *m, struct bus *bus)
 	if (d->state == DEVICE_REFUSED &&
 	    (rd->state == ROUND_FLUSH || rd->records)) {
 		m->stored_floor = MAX(m->stored_floor, d->floor);
-		round_abort(m, m->conf->heartbeat_us / 2, bus);
+		rd->outbid++;
+		round_abort(m, get_retry_pause(m), bus);
 	} else if (rd->state == ROUND_FLUSH && round_all_answered(rd) &&
 	    !device_awaited(m, bus))
 		round_flushed(m, bus);

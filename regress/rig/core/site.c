@@ -358,8 +358,11 @@ act(void *arg, unsigned i, unsigned source, struct action *a)
 	case ACT_QDEVICE:
 		if (a->len > 0 && !m->no_disk && !s->disk_read_only)
 			replace(&m->block, a);
-		read_disk(s, i, a->req,
-		    !m->no_disk && (a->len == 0 || !s->disk_read_only));
+		m->read_at = s->disk_us == 0 ? 0 : s->now + s->disk_us;
+		m->read_req = a->req;
+		if (m->read_at == 0)
+			read_disk(s, i, a->req,
+			    !m->no_disk && (a->len == 0 || !s->disk_read_only));
 		return m->block == a;
 	case ACT_FENCE_START:
 		m->fences++;
@@ -502,7 +505,21 @@ site_reload(struct site *s, unsigned mask)
 void
 site_run(struct site *s, uint64_t us)
 {
-	runner_run(&s->runner, us, UINT64_MAX);
+	const uint64_t end = s->now + us;
+
+	while (s->disk_us != 0 && s->now + MS <= end) {
+		runner_run(&s->runner, MS, UINT64_MAX);
+		for (unsigned i = 0; i < SITE_MACHINES; i++) {
+			struct machine *m = &s->m[i];
+
+			if (m->read_at == 0 || m->read_at > s->now)
+				continue;
+			m->read_at = 0;
+			if (m->node != NULL)
+				read_disk(s, i, m->read_req, !m->no_disk);
+		}
+	}
+	runner_run(&s->runner, end - s->now, UINT64_MAX);
 }
 
 bool

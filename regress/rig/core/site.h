@@ -42,6 +42,8 @@ struct machine {
 	struct action	*entries[SITE_ENTRIES];	/* PAST_REMOVED */
 	unsigned	 nentries;
 	struct action	*block;		/* on the quorum disk */
+	uint64_t	 read_at;	/* of that disk, if it is slow */
+	uint32_t	 read_req;
 	unsigned	 deaths;
 	unsigned	 fences;	/* number started */
 	struct action	*fence;		/* the last of them */
@@ -70,6 +72,7 @@ struct site {
 	bool		 fences_fail;
 	bool		 fences_hang;
 	bool		 disk_read_only; /* the quorum disk refuses writes */
+	uint64_t	 disk_us;	/* from a write to the next read */
 	/* Devices with the agent "fence_port" only cut off the disks. */
 	bool		 ports_fail;
 	unsigned	 port_fences;	/* number started */

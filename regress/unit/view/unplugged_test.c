@@ -6,6 +6,7 @@
  * the quorum device first, and still wins in time if they are dead.
  */
 
+#include "core/view/member_internal.h"
 #include "regress/rig/core/site.h"
 
 #define PAIR (BIT(0) | BIT(1))
@@ -133,8 +134,49 @@ ATF_TC_BODY(no_needless_delay, tc)
 	site_free(s);
 }
 
+/* The switch fails, and each node asks a disk slower than a heartbeat. */
+ATF_TC_WITHOUT_HEAD(slow_disk_decides);
+ATF_TC_BODY(slow_disk_decides, tc)
+{
+	for (unsigned seed = 0; seed < 24; seed++) {
+		unsigned n = 2 + seed % 3, winners = 0;
+		struct site *s = boot_site(seed, n, DETECT_NORMAL, false);
+		uint64_t began;
+
+		s->disk_us = 300 * MS;
+		site_plug(s, BIT(n) - 1, false);
+		began = s->now;
+		while (winners == 0 && s->now < began + 40 * SECOND) {
+			site_run(s, 100 * MS);
+			for (unsigned i = 0; i < n; i++)
+				winners += site_settle(s, BIT(i), 0);
+		}
+		SITE_REQUIRE(s, winners == 1);
+		site_free(s);
+	}
+}
+
+ATF_TC_WITHOUT_HEAD(healing_ends_pause);
+ATF_TC_BODY(healing_ends_pause, tc)
+{
+	struct site *s = boot_site(1, 2, DETECT_NORMAL, false);
+	const struct member *m = s->m[0].node->member;
+	uint64_t until = s->now + 20 * SECOND;
+
+	s->disk_us = 1500 * MS;
+	site_plug(s, PAIR, false);
+	for (; m->round.outbid < 2; site_run(s, 10 * MS))
+		SITE_REQUIRE(s, s->now < until);
+	s->disk_us = MS;
+	site_plug(s, PAIR, true);
+	SITE_REQUIRE(s, site_settle(s, PAIR, 2 * SECOND));
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, healing_ends_pause);
+	ATF_TP_ADD_TC(tp, slow_disk_decides);
 	ATF_TP_ADD_TC(tp, connected_side_wins);
 	ATF_TP_ADD_TC(tp, peer_is_dead);
 	ATF_TP_ADD_TC(tp, watchdog_limits);
