@@ -136,16 +136,26 @@ quorum_fragile(struct health *h)
 	    (unsigned long long)num(&q, "needed"));
 }
 
+/* The view may have changed since the daemon sent the other tables. */
+static bool
+lacks_tolerance(const struct health *h)
+{
+	struct row t;
+
+	return only_row(h, A_TOLERANCE, &t) && num(&t, "survives") == 0 &&
+	    num(&t, "degraded") == 0;
+}
+
 /* Missing votes have conditions of their own, or belong to a standby. */
 void
 check_quorum_tolerance(struct health *h)
 {
-	struct row status, q, t;
+	struct row status, q;
 
-	if (!only_row(h, A_TOLERANCE, &t) || num(&t, "survives") != 0 ||
-	    !only_row(h, A_STATUS, &status) || num(&status, "nodes_up") < 2 ||
-	    !only_row(h, A_QUORUM, &q) || num(&q, "quorate") == 0 ||
-	    !is(&q, "missing", "") || !is(&q, "device_why", ""))
+	if (!lacks_tolerance(h) || !only_row(h, A_STATUS, &status) ||
+	    num(&status, "nodes_up") < 2 || !only_row(h, A_QUORUM, &q) ||
+	    num(&q, "quorate") == 0 || !is(&q, "missing", "") ||
+	    !is(&q, "device_why", ""))
 		return;
 	health_report(h, "", 0,
 	    "add a node, a witness or a quorum disk; see: explain QUORUM_NO_TOLERANCE",
@@ -408,7 +418,7 @@ choose_upgrade(const struct health *h)
 
 	if (only_row(h, A_GATEWAY, &r))
 		return "upgrade node by node, as clusterd-pacemaker(7) says";
-	if (only_row(h, A_TOLERANCE, &r) && num(&r, "survives") == 0)
+	if (lacks_tolerance(h))
 		return "follow \"Stop and start the whole cluster\" in clusterd-admin(7)";
 	return "cluster upgrade";
 }

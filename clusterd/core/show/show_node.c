@@ -452,6 +452,7 @@ show_quorum(struct show *s)
 	char why[LONG], missing[LIST] = "", restore[LONG];
 	char options[LIST], differs[LIST];
 	bool quorate = show_quorate(nd, &q, why, sizeof(why));
+	uint64_t lapse = q.quorate ? lease_get_lapse(nd->lease) : 0;
 	unsigned i;
 
 	for (i = 0; i < q.missing.n; i++) {
@@ -479,7 +480,7 @@ show_quorum(struct show *s)
 		{ "tie_breaker", STR(show_node_or(nd, q.tie, "")) },
 		{ "set_by_operator",
 		    TRUTH(q.elect.set || q.elect.opt.given != 0) },
-		{ "since_us", NUM(ago(s, q.since)) },
+		{ "since_us", NUM(ago(s, MAX(q.since, lapse))) },
 		{ "lease", STR(lease_until(nd->lease) == 0 ? "out" : "held") },
 		{ "lease_left_us", NUM(lease_left(nd)) },
 		{ "missing", STR(missing) },
@@ -501,12 +502,15 @@ show_tolerance(struct show *s)
 	struct device_info d;
 	char why[LONG];
 	bool quorate = show_quorate(nd, &q, why, sizeof(why));
+	bool degraded = !quorate || q.missing.n > 0;
 
 	member_device(nd->member, &d);
 	for (unsigned i = 0; quorate && v != NULL && i < v->n; i++)
 		vote_add(&present, v->members[i].node);
 	if (q.device == QUORUM_DEVICE_VOTES && d.works && !d.blank)
 		vote_add(&present, VOTER_DEVICE);
+	else if (nd->conf->quorum.device_votes > 0)
+		degraded = true;
 	if (d.witness.known)
 		version = d.witness.outdated ? "older" : "current";
 	ROW(s,
@@ -514,6 +518,7 @@ show_tolerance(struct show *s)
 		{ "survives",
 		    NUM(tolerance_count(nd->conf, &q.elect, &present)) },
 		{ "witness_version", STR(version) },
+		{ "degraded", TRUTH(degraded) },
 	    });
 }
 

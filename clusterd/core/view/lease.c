@@ -92,6 +92,7 @@ struct lease {
 	uint64_t until;	  /* as last counted; 0: out */
 	uint64_t stood;	  /* link_paused_at() as of then */
 	bool told;	  /* held, as services know */
+	uint64_t told_at; /* 0: never */
 
 	uint64_t lends; /* to programs, from then on (L7); 0: no view yet */
 	bool bare;	/* ... and not while fences are under way */
@@ -233,6 +234,7 @@ lease_renew(struct lease *l, struct bus *bus)
 	if (held == l->told)
 		return;
 	l->told = held;
+	l->told_at = bus->now;
 	n = bus_note(bus, NOTE_LEASE, NULL, 0);
 	n->lease.held = held;
 }
@@ -241,6 +243,12 @@ bool
 lease_held(const struct lease *l)
 {
 	return l->told;
+}
+
+uint64_t
+lease_get_lapse(const struct lease *l)
+{
+	return l->told ? 0 : l->told_at;
 }
 
 uint64_t

@@ -50,6 +50,8 @@ uint64_t lease_wait(const struct conf *);
  */
 void	 lease_renew(struct lease *, struct bus *);
 bool	 lease_held(const struct lease *);
+/* When it ran out; 0: it is held, or never was. */
+uint64_t lease_get_lapse(const struct lease *);
 /* Until then by our clock; 0: not held; UINT64_MAX: it needs nobody. */
 uint64_t lease_until(const struct lease *);
 /* The same, but a view that forks needs the promise of each member. */

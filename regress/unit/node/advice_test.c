@@ -282,8 +282,58 @@ ATF_TC_BODY(paused_guests, tc)
 	}
 }
 
+static uint64_t
+get_number(unsigned at, void (*question)(struct show *), const char *name)
+{
+	struct bus bus = { .work = 0 };
+	struct wbuf rows;
+	struct show show = { .nd = s->m[at].node, .bus = &bus, .sink = &rows };
+	const uint8_t *field;
+	struct rbuf r;
+	uint64_t value;
+
+	wbuf_init(&rows, SHOW_SINK_MAX);
+	wbuf_init(&show.row, SHOW_SINK_MAX);
+	question(&show);
+	field = memmem(rows.data, rows.len, name, strlen(name));
+	ATF_REQUIRE(field != NULL);
+	field += strlen(name);
+	rbuf_init(&r, field, rows.len - (size_t)(field - rows.data));
+	ATF_REQUIRE(rbuf_u8(&r) != FIELD_NULL);
+	value = rbuf_u64(&r);
+	wbuf_free(&show.row);
+	wbuf_free(&rows);
+	return value;
+}
+
+/* Neither a lapsed lease nor a missing vote looks like a lasting state. */
+ATF_TC_WITHOUT_HEAD(lease_lapses);
+ATF_TC_BODY(lease_lapses, tc)
+{
+	uint64_t lost;
+
+	start(configure(THREE, false));
+	ATF_CHECK_EQ(0, get_number(0, show_tolerance, "degraded"));
+	site_off(s, BIT(2));
+	ATF_CHECK_EQ(1, get_number(0, show_tolerance, "survives"));
+	site_run(s, PATIENCE);
+	ATF_CHECK_EQ(0, get_number(0, show_tolerance, "survives"));
+	ATF_CHECK_EQ(1, get_number(0, show_tolerance, "degraded"));
+	ATF_CHECK(get_number(0, show_quorum, "since_us") > PATIENCE);
+
+	start(configure(THREE, false));
+	site_plug(s, BIT(0), false);
+	for (lost = s->now; !shows(0, show_quorum, "lease expired");
+	     site_run(s, MS))
+		ATF_REQUIRE(s->now < lost + PATIENCE);
+	ATF_CHECK(get_number(0, show_quorum, "since_us") <= s->now - lost);
+	ATF_CHECK_EQ(1, get_number(0, show_tolerance, "degraded"));
+	site_free(s);
+}
+
 ATF_TP_ADD_TCS(tp)
 {
+	ATF_TP_ADD_TC(tp, lease_lapses);
 	ATF_TP_ADD_TC(tp, each_disk);
 	ATF_TP_ADD_TC(tp, paused_guests);
 	ATF_TP_ADD_TC(tp, three);

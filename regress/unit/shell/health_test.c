@@ -715,6 +715,7 @@ ATF_TC_BODY(quiet, tc)
 	static const struct change c[][2] = {
 		{ { A_TOLERANCE, "survives=0" }, { A_STATUS, "nodes_up=1" } },
 		{ { A_TOLERANCE, "survives=0" }, { A_QUORUM, "quorate=0" } },
+		{ { A_TOLERANCE, "survives=0|degraded=1" } },
 		{ { A_TOLERANCE, "survives=0" },
 		    { A_QUORUM, "quorate=1|missing=gamma" } },
 		{ { A_TOLERANCE, "survives=0" },
