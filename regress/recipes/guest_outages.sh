@@ -105,10 +105,12 @@ await_return() {
 	must "$1" 'clustershell wait fs data 120'
 }
 
+# If both attempts fail, the node that yields restarts, and that ends its fence.
 has_cost_one_node() {
 	deadline=$(($(date +%s) + 180))
-	until has_logged alpha 'gamma is \(fenced\|cut off\)' && loser=gamma ||
-	    { has_logged gamma 'alpha is \(fenced\|cut off\)' && loser=alpha; }; do
+	ended='\(is fenced\|is cut off\|needs no fencing any more\)'
+	until has_logged alpha "gamma $ended" && loser=gamma ||
+	    { has_logged gamma "alpha $ended" && loser=alpha; }; do
 		[ "$(date +%s)" -le $deadline ] || fail "no node is fenced"
 		sleep 1
 	done
