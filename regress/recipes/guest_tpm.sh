@@ -264,6 +264,8 @@ try_clones() {
 
 	clone_guest twin "cp -p $XML.tpm /srv/data/twin/twin.xml.tpm"
 	has_tpm twin
+	# The record follows a boot, and a stop does not wait for it.
+	soon gamma 'test -s /srv/data/twin/twin.xml.disks'
 	must gamma 'clustershell service twin stop && cd /srv/data/twin && sed -i "s,>twin<,>pair<," twin.xml &&
 	    for end in xml xml.tpm xml.disks; do mv twin.$end pair.$end || exit; done'
 	edit_config 's/^  twin:/  pair:/; s/twin.xml/pair.xml/'
