@@ -350,6 +350,16 @@ no_answer_body() {
 }
 no_answer_cleanup() { stop_all; }
 
+# interrupt_edit STATUSES PREFIX STEP: the step ends the edit, and the copy must stay.
+interrupt_edit() {
+	EXIT_STATUS=$1 at_terminal 80x24 sh -c "echo \$\$ >leader; $2 $CS config edit 2>errors" <<-EOF
+	see ? 
+	$3
+	EOF
+	atf_check cmp first $F
+	atf_check grep -q debug "$(sed -n 's/.*your text is saved in //p' errors | tail -n 1)"
+}
+
 atf_test_case hangup cleanup
 hangup_head() {
 	atf_set descr "a hang-up leaves the file alone, and names the copy"
@@ -359,12 +369,11 @@ hangup_body() {
 	set_up 1
 	for script in "$DEBUG; echo 'saved? '; read -r line" "$DEBUG"; do
 		echo "$script" >edit
-		EXIT_STATUS=129 at_terminal 80x24 sh -c "exec $CS config edit 2>errors" <<-'EOF'
-		see ? 
-		hangup
-		EOF
-		atf_check cmp first $F
-		atf_check grep -q debug "$(sed -n 's/.*your text is saved in //p' errors | tail -n 1)"
+		# A terminal that closes wakes its reader, and then sends SIGHUP to the
+		# session's leader.  Either can end the edit, so each is also tried alone.
+		interrupt_edit '107 129' exec hangup
+		interrupt_edit 107 "trap '' HUP;" hangup
+		interrupt_edit 129 exec "run kill -HUP \$(cat leader)"
 	done
 	edit_session : <<-'EOF'
 	see another edit is saved in

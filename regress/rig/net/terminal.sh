@@ -12,10 +12,13 @@ session() {
 }
 
 # at_terminal COLUMNS[xROWS] PROGRAM [ARG...]: the program must exit with
-# EXIT_STATUS, or 0.
+# one of the numbers in EXIT_STATUS, or with 0.
 at_terminal() {
 	HOME=$PWD/home PAGER=${TEST_PAGER:-cat} TERM=${TERMINAL:-dumb} \
 	    python3 "$SRC/regress/rig/net/terminal.py" "$@" >screen 2>&1
 	rc=$?
-	[ $rc = "${EXIT_STATUS:-0}" ] || { cat screen; atf_fail "the session ended with $rc"; }
+	case " ${EXIT_STATUS:-0} " in
+	*" $rc "*) ;;
+	*) cat screen; atf_fail "the session ended with $rc" ;;
+	esac
 }
