@@ -172,17 +172,19 @@ disk_queue_advise(const char *cause, char remedy[QUEUE_REMEDY])
 	char name[NAME], disk[NAME] = "";
 
 	if (sscanf(cause, ISCSI_CAUSE("%31[a-z0-9]", "%31[0-9:]"), name, disk) >
-	    0)
+	    0) {
 		(void)snprintf(remedy, QUEUE_REMEDY,
 		    CACHE_FIRST
 		    "run: echo off >/sys/class/iscsi_session/%s/recovery_tmo; "
-		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; %s# for "
-		    "later logins, see clusterd-admin(7)",
+		    "echo -1 >/sys/class/scsi_disk/%s/max_retries; %s",
 		    name, disk,
 		    access(DEBIAN_UNIT, F_OK) == 0 ?
 			"systemctl start open-iscsi; " :
 			"");
-	else if (sscanf(cause, NVME_CAUSE("%31[a-z0-9]"), name) > 0)
+		/* The commands always fit; a long name cuts only this. */
+		(void)strlcat(remedy,
+		    "# for later logins, see clusterd-admin(7)", QUEUE_REMEDY);
+	} else if (sscanf(cause, NVME_CAUSE("%31[a-z0-9]"), name) > 0)
 		(void)snprintf(remedy, QUEUE_REMEDY,
 		    CACHE_FIRST
 		    "run: echo -1 | tee /sys/class/nvme/%s/*_tmo; # for later "
