@@ -103,7 +103,11 @@ step_exhaust() {
 	   rm -f "$dir/$1/state/fill"
 	   return ;;
 	1) pick "$1" $DAEMON_PARTS /srv/data /srv/more && set -- "$1" nofile 8 ;;
-	2) pick "$1" $DAEMON_PARTS && set -- "$1" data 4096 ;;
+	# It cannot grow.  With less than its static data, execve(2) would end each new
+	# child with SIGSEGV.
+	2) pick "$1" $DAEMON_PARTS &&
+	       bytes=$(on "$1" awk '/^VmData:/ { print $2 * 1024 }' "/proc/$p/status") &&
+	       [ -n "$bytes" ] && set -- "$1" data "$bytes" ;;
 	esac || return
 	say "$1: $name has no more than $3 of $2"
 	on "$1" sh "$work/limit" "$p" "$2" "$3" 2>/dev/null
