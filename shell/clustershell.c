@@ -76,6 +76,8 @@ main(int argc, char **argv)
 	int ch, ex;
 
 	std_fds();
+	/* clusterd-setup prints the errors of several hosts at the same time. */
+	setlinebuf(stderr);
 	handle_version("clustershell", argc, argv);
 	while (
 	    (ch = getopt_long(argc, argv, "+c:f:hs:", options, NULL)) != -1) {

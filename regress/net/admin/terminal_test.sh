@@ -277,6 +277,21 @@ agreed_body() {
 }
 agreed_cleanup() { stop_all; }
 
+atf_test_case whole_errors
+whole_errors_head() {
+	atf_set descr "an error takes one write, so the errors of several hosts do not mix"
+	atf_set require.progs python3
+}
+whole_errors_body() {
+	# This kind of socket keeps the boundaries of the writes.
+	atf_check -o match:"^b'clustershell: check-links needs .* addresses.n'\$" python3 -c '
+import socket, subprocess, sys
+ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+subprocess.run(sys.argv[1:], stderr=theirs)
+theirs.close()
+print(ours.recv(4096))' "$O/bin/clustershell" cluster check-links both
+}
+
 atf_init_test_cases() {
 	atf_add_test_case agreed
 	atf_add_test_case colours
@@ -286,4 +301,5 @@ atf_init_test_cases() {
 	atf_add_test_case keys
 	atf_add_test_case completion
 	atf_add_test_case narrow
+	atf_add_test_case whole_errors
 }
