@@ -136,6 +136,7 @@ starts_body() {
 
 	# The two reloads of the refusal: gamma is away, and gets another id.
 	stop gamma
+	await_json alpha quorum '.[0] | .quorate and .missing == "gamma"'
 	give alpha alpha:1:1 beta:2:2
 	accepted reload
 	for node in alpha beta; do

@@ -71,6 +71,12 @@ ends() {
 	ended $1
 }
 
+# A reload exits with 75 if it begins before the others have formed their new view.
+stop_gamma() {
+	ends gamma
+	is alpha '.quorate and .missing == "gamma"'
+}
+
 upgrade() {
 	ends $1
 	version $1 new
@@ -203,7 +209,7 @@ signatures() {
 	for n in alpha beta gamma; do
 		cp -p reload.secret $D/$n
 	done
-	ends gamma
+	stop_gamma
 	echo "filesystems: {one: {device: /dev/one, mount: /srv/one}}" >>$D/alpha/cluster.yaml
 	atf_check -o match:"in force on all" $L sh alpha -- $OLD/bin/clustershell -c reload
 	upgrade alpha
@@ -218,7 +224,7 @@ signatures() {
 removed() {
 	conf
 	begin stored-removed --no-fs
-	ends gamma
+	stop_gamma
 	sed -i '/^  gamma:/d' $D/alpha/cluster.yaml
 	atf_check -o ignore $L sh alpha -- $OLD/bin/clustershell --yes -c reload
 	lab boot gamma
