@@ -147,7 +147,7 @@ run_lanes() {
 		build_san "$@" || exit 1
 	) &
 	computing=$!
-	lane rest-heavy 4 $(printf '%s\n' $heavy | grep -v ^net/compat/)
+	lane rest-heavy "${LABS:-4}" $(printf '%s\n' $heavy | grep -v ^net/compat/)
 	if wait $computing; then
 		(build=$build/san && lane rest-san 4 $san)
 	fi
