@@ -60,12 +60,15 @@ detect_after(const char *line)
 	return detect(netlink, "10.0.0.1", "10.0.0.2");
 }
 
-/* The kernel enables a bridge's port some time after the command. */
+/*
+ * The kernel enables a bridge's port, and adds the local route of an IPv6
+ * address, some time after the command.
+ */
 static bool
-await_carrier(void)
+await_carrier(const char *ours, const char *theirs)
 {
 	for (unsigned i = 0; i < 3000; i++) {
-		if (detect(netlink, "10.0.0.1", "10.0.0.2"))
+		if (detect(netlink, ours, theirs))
 			return true;
 		(void)poll(NULL, 0, 10);
 	}
@@ -109,7 +112,7 @@ ATF_TC_BODY(ipv6, tc)
 	enter_namespace();
 	if (!run_shell("ip address add fd00::1/64 dev eth nodad"))
 		atf_tc_skip("needs IPv6");
-	ATF_CHECK(detect(netlink, "fd00::1", "fd00::2"));
+	ATF_CHECK(await_carrier("fd00::1", "fd00::2"));
 	ATF_REQUIRE(run_shell("ip link set cable down"));
 	ATF_CHECK(!detect(netlink, "fd00::1", "fd00::2"));
 	ATF_CHECK(!carrier_detect(netlink, "fd00::1", "fd01::2",
@@ -135,10 +138,10 @@ ATF_TC_BODY(bridge, tc)
 	ATF_REQUIRE(run_shell("ip link add vnet0 up master sw type veth "
 			      "peer name inside && ip link set inside up && "
 			      "ip address add 10.0.0.1/24 dev sw"));
-	ATF_CHECK(await_carrier());
+	ATF_CHECK(await_carrier("10.0.0.1", "10.0.0.2"));
 	ATF_CHECK(!detect_after("ip link set cable down"));
 	ATF_REQUIRE(run_shell("ip link delete port"));
-	ATF_CHECK(await_carrier());
+	ATF_CHECK(await_carrier("10.0.0.1", "10.0.0.2"));
 }
 
 /* Does a fence in a pair begin without the delay? */
