@@ -84,6 +84,8 @@ imported_body() {
 	reloads
 	lists alpha beta gamma delta
 	has_keys My.Demo alpha=0 beta=1 gamma=2 delta=3
+	# The new votes cause a view change, during which a reload exits with 75.
+	is alpha '.expected == 4'
 	edit '/^serve_name:/d'
 	refused "write serve_name: My.Demo"
 }
