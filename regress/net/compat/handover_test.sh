@@ -41,6 +41,12 @@ appends() {
 	seq 2000 >>"$2"
 }
 
+# keep_open FILE: on alpha, until its mount dies.  Otherwise the kernel may forget
+# the inode, and a hand-over then leaves none of its images in the log.
+keep_open() {
+	must_at alpha "exec 3<$1; sleep 480 >/dev/null 2>&1 &"
+}
+
 # reads NODE FILE
 reads() {
 	atf_check -o "file:$2" "$L" sh "$1" -- cat "/srv/data/$2"
@@ -58,16 +64,19 @@ peer() {
 	mount_alpha
 
 	appends alpha shared
+	keep_open shared
 	reads beta shared
 	replays shared '[1-9][0-9]*'
 
 	appends alpha regained
+	keep_open regained
 	reads beta regained
 	appends alpha regained
 	must_at alpha 'sync regained'
 	replays regained '[1-9][0-9]*'
 
 	appends alpha taken
+	keep_open taken
 	reads beta taken
 	appends beta taken
 	reads alpha taken
