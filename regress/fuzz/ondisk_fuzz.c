@@ -23,6 +23,7 @@
 /* Where the checksums are. */
 #define LH_HASH	   44
 #define LH_CRC	   48
+#define LH_TAIL	   52
 #define MAX_HEIGHT 10
 #define OWN_ADDR   77
 #define OWN_BLKNO  5
@@ -112,6 +113,7 @@ static void
 log_header(struct block *k, bool fix)
 {
 	struct log_header h, again;
+	uint32_t crc;
 
 	CLEARED(h);
 	CLEARED(again);
@@ -125,9 +127,15 @@ log_header(struct block *k, bool fix)
 	lh_encode(&h, k->copy, k->size, 0);
 	ASSERT(lh_decode(&again, k->copy, k->size, OWN_BLKNO) == OD_OK);
 	SAME(h, again);
-	/* One changed bit anywhere is seen. */
+	/*
+	 * The decoder sees a changed bit, unless the correct checksum is zero:
+	 * GFS2 uses that value for the older header, which has no checksum.
+	 */
+	crc = od_crc32c(k->copy + LH_TAIL, k->size - LH_TAIL);
+	ASSERT(od_get32(k->copy + LH_CRC) == crc);
 	k->copy[k->size - 1] ^= 1;
-	ASSERT(lh_decode(&again, k->copy, k->size, OWN_BLKNO) == OD_CRC);
+	ASSERT(lh_decode(&again, k->copy, k->size, OWN_BLKNO) ==
+	    (crc == 0 ? OD_OK : OD_CRC));
 }
 
 static void
