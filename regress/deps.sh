@@ -2,7 +2,7 @@
 # deps.sh [SET...]: installs the packages of these sets, with apt-get, dnf or
 # zypper.  It prints nothing when all are there.  The default set is "run".
 #
-#   build    the compiler and the libraries
+#   build    the libraries, and the system's compiler, which may be too old: see CONTRIBUTING.md
 #   gateway  libqb, for clusterd-corosync; clients: the headers of corosync
 #   provider the headers for clusterd-provider-corosync
 #   run      build, gateway, provider, and the users of the engine and of mounts
@@ -105,7 +105,7 @@ optional() {
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
 	lint:apt-get)
-		echo clang clang-tidy g++ git liburing-dev mandoc python3 \
+		echo clang-tidy-22 g++ git liburing-dev mandoc python3 \
 		    shellcheck ;;
 	lint:*) echo clang gcc-c++ git mandoc python3 ShellCheck ;;
 	guest:apt-get)
@@ -139,7 +139,7 @@ optional() {
 	kernels:apt-get | two:apt-get)
 		echo kmod xz-utils
 		[ "$(uname -m)" != x86_64 ] || echo qemu-system-x86 ;;
-	fuzz:apt-get) echo clang libclang-rt-dev ;;
+	fuzz:apt-get) echo clang-22 libclang-rt-22-dev ;;
 	fuzz:dnf) echo clang compiler-rt ;;
 	fuzz:zypper) echo clang ;;
 	model:*) echo spin ;;

@@ -211,10 +211,11 @@ is_same_point(const struct procfs_mount *m, size_t len,
     const struct procfs_mount *own)
 {
 	const char *name = strrchr(own->dir, '/');
-	size_t n = name != NULL ? strlen(name) : SIZE_MAX;
+	size_t n = name != NULL ? strlen(name) : 0;
 	struct procfs_file a, b;
 
-	return len >= n && strncmp(m->dir + len - n, name, n) == 0 &&
+	return name != NULL && len >= n &&
+	    strncmp(m->dir + len - n, name, n) == 0 &&
 	    stat_as(m->pid, m->dir, len - n, &a) &&
 	    stat_as(0, own->dir, strlen(own->dir) - n, &b) && a.dev == b.dev &&
 	    a.ino == b.ino;

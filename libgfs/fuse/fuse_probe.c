@@ -175,7 +175,8 @@ use_descriptor(struct fuse_host *h, enum probe_kind kind, int fd, bool sync)
 {
 	if (fd != tag_descriptor(fd, h->prober.incarnation))
 		return (struct notifier_answer){ .status = ENOTCONN };
-	return ask_prober(h, kind, fd & FD_MASK, sync, kind == PROBE_STAT);
+	return ask_prober(h, kind, fd & FD_MASK, sync ? 1 : 0,
+	    kind == PROBE_STAT);
 }
 
 int

@@ -80,8 +80,8 @@ $(call prog,regress/fuzz/seeds,regress/fuzz/seeds.c regress/rig/core/rig.c $(RIG
 
 # The libFuzzer builds have their own objects, shared by all targets.
 FUZZ_O	 := build-fuzz
-FUZZ_CC	 ?= clang
-FUZZ_CFLAGS := -std=c11 -O1 -g -fno-omit-frame-pointer -fno-strict-aliasing \
+FUZZ_CC	 ?= $(if $(shell command -v clang-22),clang-22,clang)
+FUZZ_CFLAGS := -std=c23 -O1 -g -fno-omit-frame-pointer -fno-strict-aliasing \
 	      -fsanitize=fuzzer-no-link,address,undefined \
 	      -fno-sanitize-recover=all
 

@@ -48,12 +48,10 @@ list_body() {
 atf_test_case c
 c_head() {
 	atf_set descr "clang-tidy has no findings"
-	atf_set require.progs "clang clang-tidy pkg-config"
+	atf_set require.progs "clang-tidy-22 pkg-config" # other versions have other checks
 	atf_set timeout 3600 # with TIDY=all and no cache
 }
 c_body() {
-	clang-tidy --version | grep -q 'version 14\.' ||
-	    atf_skip "needs clang-tidy 14: other versions have other checks"
 	mkdir -p $O/tidy
 	newer '\.c$' | changed >files
 	headers="/($(newer '\.h$' | tr '\n' '|')none)\$"

@@ -9,7 +9,7 @@
 
 clean=$1 headers=$2
 shift 2
-flags="-std=c11 -D_GNU_SOURCE -I. -Iclusterd -include regress/lint/tree.h
+flags="-std=c23 -D_GNU_SOURCE -I. -Iclusterd -include regress/lint/tree.h
     $(pkg-config --cflags libbsd-overlay fuse3)
     -idirafter /usr/include/heartbeat $(pkg-config --cflags glib-2.0 2>/dev/null)"
 # A third of the paths through a function costs a third of the time.
@@ -32,7 +32,7 @@ done
 # look FILE...: sets $found to the findings; succeeds if there are none.
 look() {
 	# shellcheck disable=SC2086
-	found=$(clang-tidy --quiet --header-filter="$headers" "$@" -- $flags $paths \
+	found=$(clang-tidy-22 --quiet --header-filter="$headers" "$@" -- $flags $paths \
 	    '-DVERSION="lint"' 2>&1)
 }
 

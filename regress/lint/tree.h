@@ -11,6 +11,12 @@
 
 #include <sys/tree.h>
 
+#include <stdarg.h>
+
+/* The analyzer does not recognise the va_start() of C23. */
+#undef va_start
+#define va_start(ap, last) __builtin_va_start(ap, last)
+
 #undef RB_GENERATE_INTERNAL
 #define RB_GENERATE_INTERNAL(name, type, field, cmp, attr) \
 	RB_PROTOTYPE_INTERNAL(name, type, field, cmp, attr)

@@ -220,7 +220,7 @@ hash_state(struct gateway *g)
 			    m[i].node);
 		mix(&hash, member_id(&m[i]));
 	}
-	for (i = 0; i < sizeof(g->seen.in); i++)
+	for (i = 0; i < sizeof(g->seen.in) / sizeof(*in); i++)
 		seen += in[i];
 	if (seen != n)
 		FAIL(g, INV_RING_ORDER, "%u members, %u reported", n, seen);

@@ -158,6 +158,7 @@ poll_next(struct node *n)
 		query_key(n, c->nodes[k->peer - 1].id);
 		return;
 	}
+	/* NOLINTNEXTLINE(bugprone-too-small-loop-variable): devices are few */
 	for (; k->device < c->ndevices; k->device++, k->peer = 0) {
 		while (k->peer < c->nnodes) {
 			const uint16_t node = c->nodes[k->peer++].id;

@@ -113,7 +113,7 @@ want(uint8_t optype, bool wait, uint32_t fsid, uint64_t number)
 
 /* Checks that the next answer belongs to this request. */
 static struct dlm_plock_info
-gets(int rv, const struct dlm_plock_info *to)
+read_answer(int rv, const struct dlm_plock_info *to)
 {
 	struct dlm_plock_info i;
 
@@ -165,13 +165,13 @@ ATF_TC_BODY(order, tc)
 	answer(2, EAGAIN, NULL);
 	gets_nothing();
 	answer(4, 0, NULL);
-	gets(0, &other);
+	read_answer(0, &other);
 	answer(1, EDEADLK, NULL);
-	gets(-EDEADLK, &w);
+	read_answer(-EDEADLK, &w);
 	answer(0, 0, NULL);
-	gets(0, &a);
-	gets(-EAGAIN, &b);
-	gets(0, &u);
+	read_answer(0, &a);
+	read_answer(-EAGAIN, &b);
+	read_answer(0, &u);
 	gets_nothing();
 }
 
@@ -185,10 +185,10 @@ ATF_TC_BODY(getlk, tc)
 	g = want(DLM_PLOCK_OP_GET, false, DATA, 1);
 	ATF_CHECK_EQ(CL_PLOCK_TEST, asked[0].what);
 	answer(0, 0, NULL);
-	gets(0, &g);
+	read_answer(0, &g);
 	g = want(DLM_PLOCK_OP_GET, false, DATA, 1);
 	answer(1, 0, &found);
-	r = gets(1, &g);
+	r = read_answer(1, &g);
 	ATF_CHECK_EQ(0, r.ex);
 	ATF_CHECK_EQ(5, r.pid);
 	ATF_CHECK_EQ(2, r.nodeid);
@@ -208,17 +208,17 @@ ATF_TC_BODY(interrupted, tc)
 	ATF_CHECK_EQ(1, asked[0].cancelled);
 	gets_nothing();
 	answer(0, ECANCELED, NULL);
-	gets(0, &c);
+	read_answer(0, &c);
 	gets_nothing();
 	/* The lock was granted first. */
 	w = want(DLM_PLOCK_OP_LOCK, true, DATA, 1);
 	c = want(CANCEL, false, DATA, 1);
 	answer(1, 0, NULL);
-	gets(0, &w);
-	gets(-ENOENT, &c);
+	read_answer(0, &w);
+	read_answer(-ENOENT, &c);
 	/* The kernel has already received the grant. */
 	c = want(CANCEL, false, DATA, 1);
-	gets(-ENOENT, &c);
+	read_answer(-ENOENT, &c);
 	ATF_CHECK_EQ(2, nasked);
 }
 
@@ -255,7 +255,7 @@ ATF_TC_BODY(closed, tc)
 	ATF_CHECK_EQ(INT64_MAX, asked[2].lock.end);
 	/* If the waiter is alive, another thread has closed the file. */
 	answer(0, ECANCELED, NULL);
-	gets(-EINTR, &w);
+	read_answer(-EINTR, &w);
 	answer(2, 0, NULL);
 	gets_nothing();
 }
@@ -268,16 +268,16 @@ ATF_TC_BODY(refused, tc)
 	begin(true);
 	/* No request hangs if clusterd does not know the lockspace. */
 	a = want(DLM_PLOCK_OP_LOCK, false, 1, 1);
-	gets(-ENOLCK, &a);
+	read_answer(-ENOLCK, &a);
 	w = want(DLM_PLOCK_OP_LOCK, true, 1, 1);
-	gets(-ENOLCK, &w);
+	read_answer(-ENOLCK, &w);
 	u = want(DLM_PLOCK_OP_UNLOCK, false, 1, 1);
-	gets(0, &u);
+	read_answer(0, &u);
 	a = want(9, false, DATA, 1);
-	gets(-EOPNOTSUPP, &a);
+	read_answer(-EOPNOTSUPP, &a);
 	full = ENOENT;
 	a = want(DLM_PLOCK_OP_LOCK, false, DATA, 1);
-	gets(-ENOENT, &a);
+	read_answer(-ENOENT, &a);
 	full = 0;
 	ATF_CHECK_EQ(0, nasked);
 	/* Nor if clusterd has left the lockspace. */
@@ -288,9 +288,9 @@ ATF_TC_BODY(refused, tc)
 	plock_left(LOGS);
 	gets_nothing();
 	plock_left(DATA);
-	gets(-ENOLCK, &w);
-	gets(-ENOLCK, &a);
-	gets(0, &u);
+	read_answer(-ENOLCK, &w);
+	read_answer(-ENOLCK, &a);
+	read_answer(0, &u);
 }
 
 static struct deleg page;
@@ -319,10 +319,10 @@ ATF_TC_BODY(delegated, tc)
 	b = want(DLM_PLOCK_OP_LOCK, false, DATA, 1);
 	gets_nothing();
 	answer(0, 0, NULL);
-	gets(0, &a);
-	gets(-EAGAIN, &b);
+	read_answer(0, &a);
+	read_answer(-EAGAIN, &b);
 	b = want(DLM_PLOCK_OP_GET, false, DATA, 1);
-	r = gets(1, &b);
+	r = read_answer(1, &b);
 	ATF_CHECK_EQ(55, r.pid);
 	ATF_CHECK_EQ(3, r.nodeid);
 	ATF_CHECK_EQ(12, r.start);
@@ -337,19 +337,19 @@ ATF_TC_BODY(delegated, tc)
 	ATF_CHECK_EQ(1, deleg_read(table, place, true, now));
 	deleg_grant(table, &key, NULL, 0);
 	answer(2, 0, NULL);
-	gets(0, &b);
+	read_answer(0, &b);
 	b = want(DLM_PLOCK_OP_UNLOCK, false, DATA, 1);
 	ATF_REQUIRE_EQ(4, nasked);
 	answer(1, 0, NULL);
-	gets(0, &w);
+	read_answer(0, &w);
 	answer(3, 0, NULL);
-	gets(0, &b);
+	read_answer(0, &b);
 
 	w = want(DLM_PLOCK_OP_LOCK, true, DATA, 1);
-	gets(0, &w);
+	read_answer(0, &w);
 	ATF_CHECK_EQ(1, deleg_read(table, place, false, now));
 	b = want(DLM_PLOCK_OP_UNLOCK, false, DATA, 1);
-	gets(0, &b);
+	read_answer(0, &b);
 	ATF_CHECK_EQ(0, deleg_read(table, place, false, now));
 	ATF_CHECK_EQ(4, nasked);
 }
@@ -379,9 +379,9 @@ ATF_TC_BODY(delegated_and_closed, tc)
 	ATF_REQUIRE_EQ(2, nasked);
 	answer(0, 0, NULL);
 	answer(1, 0, NULL);
-	gets(0, &a);
+	read_answer(0, &a);
 	a = want(DLM_PLOCK_OP_LOCK, false, DATA, 1);
-	gets(0, &a);
+	read_answer(0, &a);
 	ATF_REQUIRE_EQ(sizeof(i), write(kernel, &i, sizeof(i)));
 	plock_dispatch();
 	gets_nothing();
