@@ -96,7 +96,7 @@
 #   make bench-stops     pauses of the engine under extreme client loads
 #   make bench-capture   the cost of capturing cluster traffic
 #
-# Variables: SAN=address,undefined  COV=1  CC=clang  V=1  O=directory  WERROR=1
+# Variables: SAN=address,undefined  COV=1  CC=clang-22  V=1  O=directory  WERROR=1
 # CC, AR, CPPFLAGS, CFLAGS, LDFLAGS and SOURCE_DATE_EPOCH have their usual meaning.
 
 VERSION	:= 0.7.0
@@ -163,12 +163,23 @@ WARN	:= -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes \
 	   -Wmissing-declarations -Wpointer-arith -Wcast-qual -Wwrite-strings \
 	   -Wundef -Wvla -Wformat=2 -Wno-unused-parameter $(if $(WERROR),-Werror)
 PREDEFINED := $(shell $(CC) $(CPPFLAGS) $(CFLAGS) -dM -E - </dev/null 2>/dev/null | \
-	   grep -owE '__LP64__|__OPTIMIZE__|_FORTIFY_SOURCE')
+	   grep -owE '__LP64__|__OPTIMIZE__|_FORTIFY_SOURCE|(__GNUC__|__clang_major__) [0-9]+' | \
+	   tr ' ' =)
+# clang also defines __GNUC__.
+CLANG_MAJOR := $(patsubst __clang_major__=%,%,$(filter __clang_major__=%,$(PREDEFINED)))
+GCC_MAJOR := $(if $(CLANG_MAJOR),,$(patsubst __GNUC__=%,%,$(filter __GNUC__=%,$(PREDEFINED))))
+OLD_COMPILER := $(shell [ $(or $(GCC_MAJOR),16) -ge 16 ] || echo GCC $(GCC_MAJOR); \
+	   [ $(or $(CLANG_MAJOR),22) -ge 22 ] || echo clang $(CLANG_MAJOR))
+REFUSE_COMPILER = $(if $(OLD_COMPILER),$(error $(CC) is $(OLD_COMPILER), but clusterd needs at \
+	   least GCC 16 or clang 22: install one of them, and name it with CC=))
 # Our level of fortification is for optimised builds in which neither the flags nor
 # the compiler have chosen one.
 FORTIFY	:= $(if $(SAN)$(COV)$(findstring _FORTIFY_SOURCE,$(PREDEFINED) $(CPPFLAGS) $(CFLAGS)),,\
 	   $(if $(filter __OPTIMIZE__,$(PREDEFINED)),-D_FORTIFY_SOURCE=2))
-HARDEN	:= -fstack-protector-strong -fno-common -fno-strict-aliasing $(FORTIFY)
+# Without the last flag, GCC leaves stack bytes in the padding of an initialised struct, and
+# in a union beyond its initialised member.  clang zeroes both.
+HARDEN	:= -fstack-protector-strong -fno-common -fno-strict-aliasing $(FORTIFY) \
+	   $(if $(GCC_MAJOR),-fzero-init-padding-bits=all)
 # A reproducible build does not record its folder.  rpmbuild needs the folder for its
 # debug packages, and replaces it itself.
 ifneq ($(if $(RPM_BUILD_DIR),,$(SOURCE_DATE_EPOCH)),)
@@ -183,7 +194,7 @@ ALL_CPPFLAGS = -D_GNU_SOURCE -I. -Iclusterd $(BSD_CFLAGS) $(SECCOMP_CFLAGS) \
 	     $(if $(filter __LP64__,$(PREDEFINED)),,-D_FILE_OFFSET_BITS=64) \
 	     -DVERSION='"$(VERSION)"' $(CPPFLAGS)
 # -fPIC follows CFLAGS, which may have -fPIE: the shared libraries use the same objects.
-ALL_CFLAGS = -std=c11 $(WARN) $(HARDEN) $(NO_FOLDER) $(CFLAGS) -fPIC \
+ALL_CFLAGS = -std=c23 $(WARN) $(HARDEN) $(NO_FOLDER) $(CFLAGS) -fPIC \
 	     $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) \
 	     $(if $(COV),--coverage -O0)
 ALL_LDFLAGS = $(LDFLAGS) -Wl,-z,relro,-z,now $(if $(SAN),-fsanitize=$(SAN)) \
@@ -299,7 +310,7 @@ endif
 # $(call compile,FLAGS) keeps the warnings of an object beside it.  A check after a plain
 # make compiles only those objects again, with -Werror.
 define compile
-$(REFUSE)$(call say,CC,$@)
+$(REFUSE_COMPILER)$(REFUSE)$(call say,CC,$@)
 @mkdir -p $(@D)
 $(Q)$(CC) $(ALL_CPPFLAGS) $(ALL_CFLAGS) $(1) $(CFLAGS_$(subst /,_,$*)) -MMD -MP -c -o $@ $< \
     2>$@.warn; s=$$?; if [ -s $@.warn ]; then cat $@.warn >&2; else rm -f $@.warn; fi; exit $$s

@@ -181,7 +181,7 @@ warnings_body() {
 level() {
 	cat >level.h <<-EOF
 	#ifdef _FORTIFY_SOURCE
-	_Static_assert(_FORTIFY_SOURCE == $1, "another level");
+	static_assert(_FORTIFY_SOURCE == $1, "another level");
 	#elif $1
 	#error no fortification
 	#endif
@@ -203,6 +203,38 @@ fortify_body() {
 	level 0 CFLAGS=-O1 CPPFLAGS=-U_FORTIFY_SOURCE
 	level 3 CFLAGS=-O1 CPPFLAGS=-D_FORTIFY_SOURCE=3
 	level 3 CFLAGS='-O1 -Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=3'
+}
+
+atf_test_case compiler
+compiler_head() { atf_set descr "an old compiler is refused before it compiles anything"; }
+compiler_body() {
+	! build CC='cc -w -U__clang_major__ -D__GNUC__=15' product || atf_fail "GCC 15 is accepted"
+	has out 'is GCC 15, but clusterd needs at least GCC 16 or clang 22'
+	lacks out ' -c '
+	! build CC='cc -w -D__clang_major__=21' product || atf_fail "clang 21 is accepted"
+	has out 'is clang 21, but'
+	build CC='cc -w -D__clang_major__=21' help || atf_fail "no help: $(said)"
+	build -n CC='cc -w -U__clang_major__ -D__GNUC__=17' product || atf_fail "$(said)"
+	has out ' -std=c23 '
+}
+
+atf_test_case padding
+padding_head() { atf_set descr "an initialiser leaves no stack bytes in padding or a union"; }
+padding_body() {
+	cat >probe.c <<-EOF
+	#include <string.h>
+	struct note { char kind; union { char small; long large[8]; }; };
+	static void fill_stack(void) { volatile char s[512]; for (int i = 0; i < 512; i++) s[i] = 1; }
+	static int compare_note(char zero) {
+		static const char zeroes[sizeof(struct note)];
+		struct note n = { .kind = zero, .small = zero };
+		return memcmp(&n, zeroes, sizeof(n)) != 0;
+	}
+	int main(void) { fill_stack(); return compare_note(0); }
+	EOF
+	build CFLAGS=-O0 --eval "probe: ; \$(CC) \$(ALL_CFLAGS) -o $PWD/probe $PWD/probe.c" probe ||
+	    atf_fail "$(said)"
+	atf_check ./probe
 }
 
 atf_test_case flags
@@ -278,7 +310,7 @@ marked_results_body() {
 atf_init_test_cases() {
 	atf_add_test_case marked_results
 	for c in managers unavailable by_hand libraries warnings fortify flags \
-	    reproducible dist version installed; do
+	    compiler padding reproducible dist version installed; do
 		atf_add_test_case $c
 	done
 }

@@ -10,7 +10,7 @@ run_in_root() {
 	# shellcheck disable=SC2016 # the inner shell expands them
 	unshare -m -p -f -u sh -ec 'mount --bind "$1" "$1"
 	    mount -t proc -o ro proc "$1/proc"
-	    exec chroot "$1" env -i PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 \
+	    exec chroot "$1" env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 \
 	    DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 sh -ec "$2"' \
 	    sh "$DIR/$1" "$2" </dev/null
 }
@@ -20,6 +20,7 @@ build_roots() {
 	sh "$SRC/regress/systems/root.sh" new "$DIR/root" trixie
 	run_in_root root 'apt-get update; apt-get install -y eatmydata'
 	cp -a "$DIR/root" "$DIR/builder"
+	sh "$SRC/regress/systems/root.sh" gcc "$DIR/builder"
 }
 
 # build_package NAME COMMIT: as README says, into builder/NAME/build/deb.

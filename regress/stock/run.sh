@@ -77,7 +77,7 @@ build_once() {
 build_all() {
 	commit=$(git -C "$SRC" rev-parse HEAD) || exit 1
 	recipe=$(cd "$SRC/regress/stock" && cat image.sh first_boot array_init | cksum)
-	build_once roots 1 build_roots
+	build_once roots 2 build_roots
 	build_once debian "$recipe" install_debian
 	case " ${*:-old-install} " in
 	*' old-install '*) build_once old-package $OLD build_package old $OLD ;;

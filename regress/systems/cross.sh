@@ -15,11 +15,14 @@ export O="${O:-$PWD/build}"
 . regress/systems/foreign.sh
 
 # cross_build ARCH TRIPLET LOADER KERNEL [PACKAGE]
+# Debian's cross compilers are too old, and supply only the linker and libgcc.
 cross_build() {
-	install_tools "gcc-$2" ${5:+"$5"}
+	install_tools clang-22 "gcc-$2" ${5:+"$5"}
 	fetch "$(this_suite)" "$1" "$4" >"$W/apt.log" 2>&1 ||
 	    skip "the mirror has no packages for $1: see $W/apt.log"
-	check_build "$2-gcc" "$3"
+	libgcc=$("$2-gcc" -print-libgcc-file-name)
+	check_build "clang-22 --target=$2 --gcc-install-dir=${libgcc%/*}" \
+	    "$("$2-gcc" -print-multiarch)" "$3"
 }
 
 native_cluster() (

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: ISC
 # Copyright (c) 2026 The clusterd authors
 #
-# Clones the last commit into a fresh Debian 13 root, and does there what a new
-# user does: make deps, product, demo, deb and rpm; then uses the packages.
+# Clones the last commit into a fresh Debian 13 root with GCC 16, and does there what a
+# new user does: make deps, product, demo, deb and rpm; then uses the packages.
 #
 # debian13.sh readme: runs the README's first two commands in the fresh root
 # instead, make demo and make check, and shows their output.
@@ -44,7 +44,7 @@ fresh() {
 		echo "$src is no git checkout"
 		return 77
 	fi
-	sh "$here/root.sh" new "$root" trixie || return
+	sh "$here/root.sh" new "$root" trixie && sh "$here/root.sh" gcc "$root" || return
 	# The checkout may belong to another user; a temporary HOME trusts it.
 	HOME=$work git config --global safe.directory '*' &&
 	    HOME=$work git clone -q "file://$src" "$root/root/clusterd"
@@ -52,7 +52,7 @@ fresh() {
 
 deps() {
 	inside make deps || return
-	for tool in clang kyua spin linux.uml; do
+	for tool in clang clang-22 kyua spin linux.uml; do
 		if inside sh -c "command -v $tool"; then
 			echo "make deps has installed the test tool $tool"
 			return 1

@@ -3,7 +3,7 @@
 # Copyright (c) 2026 The clusterd authors
 #
 # Builds and runs clusterd with a stand-in for Enterprise Linux 9: its glibc
-# 2.34 and kernel headers, gcc 11, and Debian 11's libraries, whose versions are
+# 2.34 and kernel headers, and Debian 11's libraries, whose versions are
 # the same or close (libfuse 3.10, libseccomp 2.5, libmount 2.36).  The build
 # runs on this machine's kernel, and in a guest with Debian 11's Linux 5.10.
 #
@@ -39,11 +39,11 @@ shared_mappings() {
 use el9
 [ -n "${SYSROOT:-}" ] || command -v micromamba >/dev/null ||
     skip "glibc 2.34 is missing: install micromamba, or set SYSROOT"
-install_tools qemu-system-x86 gcc-11
+install_tools qemu-system-x86
 { fetch bullseye amd64 linux-image-cloud-amd64 && add_glibc; } \
     >"$W/apt.log" 2>&1 || skip "cannot fetch the libraries: see $W/apt.log"
 make -s -j"$(nproc)" O="$O" product || exit 1
-check_build gcc-11 ld-linux-x86-64.so.2 || exit 1
+check_build "${CC:-cc}" x86_64-linux-gnu ld-linux-x86-64.so.2 || exit 1
 if has_mmap "$(uname -r)"; then
 	check "shared mappings on Linux $(uname -r)" shared_mappings || :
 else

@@ -4,13 +4,11 @@
 #
 # flags.sh [CASE...]: whole builds with other flags and compilers.  A warning
 # fails a case.  The logs and the folders of failed cases are in
-# $O/systems/flags.  Compilers that are not installed come from the Debian 13
-# root of debian13.sh, or from conda-forge if micromamba is installed.
+# $O/systems/flags.  Two cases use the Debian 13 root of debian13.sh.
 
 set -u
 
-cases="packager O0 Og O3 tarball clang"
-cases="$cases clang-debian13 gcc-debian13 gcc-13 gcc-15"
+cases="packager O0 Og O3 fortify tarball clang clang-debian13 gcc-debian13"
 mkdir -p "${O:-build}/systems/flags" && O=$(cd "${O:-build}" && pwd) || exit 1
 work=$O/systems/flags
 debian13=$O/systems/debian13/root
@@ -65,34 +63,18 @@ in_debian13() {
 	"$@" make -C "$PWD" -k "$jobs" O="$dir" WERROR=1 CC="$cc" CFLAGS=-O2
 }
 
-# gcc_version N: with this machine's headers and libraries.
-gcc_version() {
-	cc=gcc-$1
-	if ! command -v "$cc"; then
-		command -v micromamba || skip "no $cc, and no micromamba"
-		[ "$(uname -m)" = x86_64 ] || skip "$cc is not installed"
-		[ -d "$work/$cc.env" ] ||
-		    micromamba create -y -p "$work/$cc.env" -c conda-forge \
-		    "gcc_linux-64=$1" || skip "conda-forge has no $cc"
-		arch=$(cc -print-multiarch)
-		cc="$work/$cc.env/bin/x86_64-conda-linux-gnu-gcc --sysroot=/ \
-		    -idirafter /usr/include/$arch -B/usr/lib/$arch \
-		    -Wl,-rpath-link,/usr/lib/$arch"
-	fi
-	build CC="$cc" CFLAGS=-O2 CPPFLAGS=-D_FORTIFY_SOURCE=3
-}
-
 run() {
 	case $1 in
 	packager) packager ;;
 	tarball) tarball ;;
+	fortify) build CFLAGS=-O2 CPPFLAGS=-D_FORTIFY_SOURCE=3 ;;
 	O0) build CFLAGS=-O0 ;;
 	O?) build CFLAGS="-$1" product ;;
 	clang)
-		command -v clang || skip "clang is not installed"
-		build CC=clang CFLAGS=-O1 ;;
-	*-debian13) in_debian13 "${1%-*}" ;;
-	gcc-*) gcc_version "${1#gcc-}" ;;
+		sh regress/deps.sh fuzz && command -v clang-22 || skip "clang-22 is not installed"
+		build CC=clang-22 CFLAGS=-O1 ;;
+	clang-debian13) in_debian13 clang-22 ;;
+	gcc-debian13) in_debian13 gcc ;;
 	*) echo "error: unknown case; choose from $cases" && exit 1 ;;
 	esac
 }

@@ -110,12 +110,12 @@ this_suite() {
 	sed -n 's/^VERSION_CODENAME=//p' /etc/os-release
 }
 
-# build COMPILER LOADER: the product and sandbox_test.
+# build COMPILER MULTIARCH LOADER: the product and sandbox_test.
 # The programs name the loader and the libraries in $root by their full paths.
 build() {
-	lib=lib/$("$1" -print-multiarch)
+	lib=lib/$2
 	libs=$root/lib64:$root/$lib:$root/usr/$lib
-	loader=$(find "$root"/lib*/ "$root"/usr/lib*/ -name "$2" | head -n 1)
+	loader=$(find "$root"/lib*/ "$root"/usr/lib*/ -name "$3" | head -n 1)
 	ldflags="-L$root/usr/$lib -Wl,--disable-new-dtags,-rpath,$libs"
 	ldflags="$ldflags,-rpath-link,$libs,--dynamic-linker,$loader"
 	PKG_CONFIG_SYSROOT_DIR=$root \
@@ -129,9 +129,9 @@ no_warnings() {
 	! find "$B" -name '*.o.warn' -exec cat {} + | grep warning:
 }
 
-# check_build COMPILER LOADER
+# check_build COMPILER MULTIARCH LOADER
 check_build() {
-	check "builds with $1" build "$@" || return
+	check "builds with ${1%% *}" build "$@" || return
 	check "no warnings" no_warnings || :
 }
 

@@ -6,6 +6,8 @@
 #
 #   root.sh new DIR [SUITE]       a minimal Debian (default: trixie) with git
 #                                 and make, from this machine's mirror or MIRROR
+#   root.sh gcc DIR               makes conda-forge's GCC 16 the root's compiler,
+#                                 because Debian 12 and 13 have no package of it
 #   root.sh enter DIR COMMAND...  runs the command there, in /root; the folders
 #                                 in BIND appear under their own names
 #
@@ -43,6 +45,19 @@ new() {
 	chmod 755 "$1/usr/sbin/policy-rc.d"
 }
 
+# The compiler uses the root's headers and libraries.
+add_gcc() {
+	command -v micromamba >/dev/null || skip "GCC 16 is missing: install micromamba"
+	micromamba create -qy -p "$1/opt/gcc" --relocate-prefix /opt/gcc -c conda-forge \
+	    "gcc_impl_linux-$(uname -m | sed s/x86_//)=16"
+	# These specs would link the programs with conda-forge's libraries.
+	rm -f "$1"/opt/gcc/lib/gcc/*/*/specs
+	printf '#!/bin/sh\nexec /opt/gcc/bin/%s-conda-linux-gnu-gcc --sysroot=/ "$@"\n' \
+	    "$(uname -m)" >"$1/usr/local/bin/gcc"
+	chmod 755 "$1/usr/local/bin/gcc"
+	ln -sf gcc "$1/usr/local/bin/cc"
+}
+
 # After chroot(2), entering the mount namespace of a lab node would lead back to
 # this machine's root.  pivot_root(2) prevents that.
 pivot() {
@@ -68,6 +83,9 @@ case ${1:-}:$# in
 new:[23])
 	new "$2" "${3:-trixie}"
 	;;
+gcc:2)
+	add_gcc "$2"
+	;;
 enter:[3-9] | enter:??*)
 	shift
 	exec unshare -m sh "$0" pivot "$@"
@@ -79,7 +97,7 @@ pivot:*)
 	pivot "$@"
 	;;
 *)
-	echo "usage: root.sh new DIR [SUITE] | enter DIR COMMAND..." >&2
+	echo "usage: root.sh new DIR [SUITE] | gcc DIR | enter DIR COMMAND..." >&2
 	exit 64
 	;;
 esac
