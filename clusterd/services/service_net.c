@@ -148,7 +148,7 @@ read_reply(int fd, struct location *l)
 {
 	static _Alignas(struct nlmsghdr) uint8_t reply[REPLY_MAX];
 	struct nlmsghdr *h;
-	ssize_t n;
+	int64_t n; /* NLMSG_OK() compares it with a uint32_t */
 	int error;
 
 	while ((n = recv(fd, reply, sizeof(reply), 0)) > 0)
