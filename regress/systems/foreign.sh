@@ -118,6 +118,8 @@ build() {
 	loader=$(find "$root"/lib*/ "$root"/usr/lib*/ -name "$3" | head -n 1)
 	ldflags="-L$root/usr/$lib -Wl,--disable-new-dtags,-rpath,$libs"
 	ldflags="$ldflags,-rpath-link,$libs,--dynamic-linker,$loader"
+	# Not every compiler searches the folder of Enterprise Linux's glibc.
+	[ -z "${OWN_GLIBC:-}" ] || ldflags="$ldflags -B$root/usr/lib64"
 	PKG_CONFIG_SYSROOT_DIR=$root \
 	    PKG_CONFIG_LIBDIR=$root/usr/$lib/pkgconfig \
 	    make -s -j"$(nproc)" O="$B" CC="$1 --sysroot=$root" WERROR='' \
