@@ -214,6 +214,9 @@ upgrade() {
 }
 
 removal() {
+	# A lab machine has only the loop devices that existed at its boot.
+	# shellcheck disable=SC2016 # the node expands it
+	on gamma 'for n in $(seq 0 255); do [ -e /dev/loop$n ] || mknod /dev/loop$n b 7 $n; done'
 	# The daemon does not know this mount.
 	on gamma 'truncate -s 128M /tmp/alone; mkdir /srv/alone
 	    mkfs.gfs -Oq -p lock_nolock -j 1 -J 8 -r 32 /tmp/alone
