@@ -176,8 +176,15 @@ fetch_bytes(const struct call *c, int fd)
 	    ((copy = memfd_create("copy", 0)) == -1 || pipe(ends) != 0))
 		err(2, "cannot make a file and a pipe to copy into");
 	if (c->kind == SPLICE) {
-		got = splice(fd, &offset, ends[1], NULL, len, 0);
-		return got <= 0 ? got : read(ends[0], bytes, got);
+		size_t left = len;
+
+		/* Some kernels stop at the size that they had cached before. */
+		do
+			got = splice(fd, &offset, ends[1], NULL, left, 0);
+		while (got > 0 && (left -= got) > 0);
+		if (left < len && read(ends[0], bytes, len - left) == -1)
+			err(2, "read");
+		return got < 0 ? got : (ssize_t)(len - left);
 	}
 	if (lseek(copy, 0, SEEK_SET) != 0)
 		err(2, "lseek");
