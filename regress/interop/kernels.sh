@@ -29,6 +29,10 @@ export O GUEST_SECONDS="${GUEST_SECONDS:-5400}"
 	net/fs/sendfile_test:one_page
 	net/fs/pagecache_test:modes
 	net/fs/pagecache_test:ends
+	net/fs/killed_test:stop_post
+	net/fs/killed_test:next_mount
+	net/fs/killed_test:next_daemon
+	net/fs/killed_test:power_off
 	gfs/mounted/mapped_test:many
 }"
 

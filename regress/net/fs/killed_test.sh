@@ -68,6 +68,8 @@ kill_mount() {
 }
 
 leave_teller() {
+	! grep -qw fuse_launder_folio_killable /proc/kallsyms ||
+	    atf_skip "this kernel lets SIGKILL end the wait: make check-kernels runs this case"
 	eventually 120 kill_mount || atf_fail "gfs-teller never stays"
 }
 
