@@ -105,7 +105,7 @@ optional() {
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
 	lint:apt-get)
-		echo clang-tidy-22 g++ git liburing-dev mandoc python3 \
+		echo clang-22 clang-tidy-22 g++ git liburing-dev mandoc python3 \
 		    shellcheck ;;
 	lint:*) echo clang gcc-c++ git mandoc python3 ShellCheck ;;
 	guest:apt-get)

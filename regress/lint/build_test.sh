@@ -8,10 +8,11 @@
 
 SRC=@SRC@
 OBJECT=clusterd/base/buf.o
+COMPILER=${CC:-cc} # the system's cc may be too old
 
 # clean [VARIABLE=VALUE...] COMMAND...: without the settings of an outer make.
 clean() {
-	env -u MAKEFLAGS -u WERROR -u CC -u CFLAGS -u CPPFLAGS -u LDFLAGS \
+	env -u MAKEFLAGS -u WERROR -u CFLAGS -u CPPFLAGS -u LDFLAGS \
 	    -u SAN -u COV -u SOURCE_DATE_EPOCH "$@"
 }
 
@@ -43,7 +44,7 @@ mock() {
 # hide HEADER...: bin/cc does not find them while the file "hidden" names them.
 hide() {
 	printf 's|<%s>|<no-such.h>|\n' "$@" >hidden
-	mock cc "sed -f hidden | PATH='$PATH' cc \"\$@\""
+	mock cc "sed -f hidden | PATH='$PATH' $COMPILER \"\$@\""
 }
 
 # system MANAGER UID: a machine without optional packages and without yaml.h.
@@ -80,7 +81,7 @@ system() {
 }
 
 deps() {
-	clean PATH="$PWD/bin" /bin/sh "$SRC/regress/deps.sh" "$@" >out 2>&1
+	clean CC=cc PATH="$PWD/bin" /bin/sh "$SRC/regress/deps.sh" "$@" >out 2>&1
 }
 
 atf_test_case managers
@@ -187,7 +188,7 @@ level() {
 	#endif
 	EOF
 	shift
-	cc="cc -include $PWD/level.h"
+	cc="$COMPILER -include $PWD/level.h"
 	build -B WERROR=1 CC="$cc" "$@" "$PWD/o/$OBJECT" ||
 	    atf_fail "$*: $(said)"
 	clean "$@" make -C "$SRC" O="$PWD/o" -B WERROR=1 CC="$cc" \
@@ -197,7 +198,7 @@ level() {
 atf_test_case fortify
 fortify_body() {
 	# Ubuntu's compiler has a level of its own.
-	own=$(cc -O2 -dM -E - </dev/null | sed -n 's/.* _FORTIFY_SOURCE //p')
+	own=$($COMPILER -O2 -dM -E - </dev/null | sed -n 's/.* _FORTIFY_SOURCE //p')
 	level "${own:-2}" CFLAGS=-O1
 	level 0 CFLAGS=-O0
 	level 0 CFLAGS=-O1 CPPFLAGS=-U_FORTIFY_SOURCE
@@ -208,13 +209,14 @@ fortify_body() {
 atf_test_case compiler
 compiler_head() { atf_set descr "an old compiler is refused before it compiles anything"; }
 compiler_body() {
-	! build CC='cc -w -U__clang_major__ -D__GNUC__=15' product || atf_fail "GCC 15 is accepted"
+	! build CC="$COMPILER -w -U__clang_major__ -D__GNUC__=15" product ||
+	    atf_fail "GCC 15 is accepted"
 	has out 'is GCC 15, but clusterd needs at least GCC 16 or clang 22'
 	lacks out ' -c '
-	! build CC='cc -w -D__clang_major__=21' product || atf_fail "clang 21 is accepted"
+	! build CC="$COMPILER -w -D__clang_major__=21" product || atf_fail "clang 21 is accepted"
 	has out 'is clang 21, but'
-	build CC='cc -w -D__clang_major__=21' help || atf_fail "no help: $(said)"
-	build -n CC='cc -w -U__clang_major__ -D__GNUC__=17' product || atf_fail "$(said)"
+	build CC="$COMPILER -w -D__clang_major__=21" help || atf_fail "no help: $(said)"
+	build -n CC="$COMPILER -w -U__clang_major__ -D__GNUC__=17" product || atf_fail "$(said)"
 	has out ' -std=c23 '
 }
 
@@ -242,7 +244,7 @@ flags_head() { atf_set descr "each command has the packager's flags"; }
 flags_body() {
 	build -n CPPFLAGS=-DTHEIRS CFLAGS=-Os LDFLAGS=-Wl,-O1 ||
 	    atf_fail "$(said)"
-	grep '^cc ' out >commands
+	grep "^$COMPILER " out >commands
 	has commands ' -shared '
 	lacks commands ' -Werror '
 	atf_check -s exit:1 grep -v -e ' -Os ' commands

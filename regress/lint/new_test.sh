@@ -48,7 +48,7 @@ list_body() {
 atf_test_case c
 c_head() {
 	atf_set descr "clang-tidy has no findings"
-	atf_set require.progs "clang-tidy-22 pkg-config" # other versions have other checks
+	atf_set require.progs "clang-22 clang-tidy-22 pkg-config" # other versions have other checks
 	atf_set timeout 3600 # with TIDY=all and no cache
 }
 c_body() {

@@ -19,10 +19,10 @@ for file; do
 	# The headers of a provider are optional.
 	# shellcheck disable=SC2086
 	case $file in
-	clusterd/provider/*) gcc -E $flags "$file" >/dev/null 2>&1 || continue ;;
+	clusterd/provider/*) clang-22 -E $flags "$file" >/dev/null 2>&1 || continue ;;
 	esac
 	# shellcheck disable=SC2086
-	sum=$( (cat .clang-tidy && gcc -E $flags '-DVERSION="lint"' "$file") 2>&1 |
+	sum=$( (cat .clang-tidy && clang-22 -E $flags '-DVERSION="lint"' "$file") 2>&1 |
 	    sha256sum) || exit 1
 	mark=$clean/${sum%% *}
 	[ -e "$mark" ] || files="$files $file" marks="$marks $mark"
