@@ -102,12 +102,16 @@ put_transport(struct wbuf *w, unsigned links)
 	if (draw(2) == 0)
 		return;
 	put(w, "  links:\n");
-	for (i = 0; i < links; i++)
+	for (i = 0; i < links; i++) {
+		/* Compilers evaluate arguments in different orders. */
+		unsigned priority = draw(256);
+
 		put(w,
 		    draw(3) == 0     ? "    - {priority: %u}\n" :
 			draw(2) == 0 ? "    - {priority: %u, name: \"no\"}\n" :
 				       "    - {priority: %u, name: a-1}\n",
-		    draw(256));
+		    priority);
+	}
 }
 
 static void
