@@ -204,8 +204,9 @@ random_body() { run_python "$SRC/regress/conf/spellings.py" "$CHECK" "${SPELLING
 
 atf_test_case random_edits
 random_edits_head() { atf_set require.progs python3; }
+# About 22% of the edits are refused, so 200 files have fewer than 10 refusals for one seed in 10^12.
 random_edits_body() {
-	atf_check -o save:counts python3 "$SRC/regress/conf/edits.py" "$CS" aliases "${LAYOUTS:-80}"
+	atf_check -o save:counts python3 "$SRC/regress/conf/edits.py" "$CS" aliases "${LAYOUTS:-200}"
 	atf_check -o inline:'2\n' awk '$2 >= 10 { n++ } END { print n }' counts
 }
 
