@@ -602,13 +602,13 @@ lh_decode(struct log_header *h, const uint8_t *block, uint32_t bsize,
 	e = lh_peek(h, block, blkno);
 	if (e != OD_OK)
 		return e;
-	/* Zero stands for the older header without this checksum. */
 	crc = od_get32(block + LH_CRC_AT);
-	if (crc == 0)
-		memset(&h->mark, 0, sizeof(h->mark));
-	if (crc != 0 &&
-	    crc != od_crc32c(block + LH_CRC_FROM, bsize - LH_CRC_FROM))
+	if (crc == od_crc32c(block + LH_CRC_FROM, bsize - LH_CRC_FROM))
+		return OD_OK;
+	if (crc != 0)
 		return OD_CRC;
+	/* The older header has no such checksum, so its mark is unverified. */
+	memset(&h->mark, 0, sizeof(h->mark));
 	return OD_OK;
 }
 
