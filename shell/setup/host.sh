@@ -173,12 +173,15 @@ print_login_limit() {
 	[ -z "$session" ] || timeout 60 iscsiadm -m session -r "$session" 2>/dev/null | awk -v least=$LOGIN_WAIT '
 	    $1 == "node.session.initial_login_retry_max" { tries = $3 }
 	    $1 == "node.conn[0].timeo.login_timeout" { each = $3 }
-	    END { if (tries != "" && tries * each < least) print "login=" tries * each }'
+	    END {
+		if (tries == "" || each == "") print "login_unknown=yes"
+		else if (tries * each < least) print "login=" tries * each
+	    }'
 }
 
 # print_limits: the settings with which the disk of read_disk gives up on its array.
 print_limits() {
-	printf 'limit=\nremedy=\nlogin=\n'
+	printf 'limit=\nremedy=\nlogin=\nlogin_unknown=\n'
 	for layer in $(list_layers "$sys"); do
 		print_map_limit "$layer"
 		print_login_limit "$layer"

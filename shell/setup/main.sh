@@ -393,6 +393,8 @@ print_node() {
 plan_queue() {
 	! has "$1" "$2.login" ||
 	    item "Warning: at a boot, $(name_of "$1") gives up the iSCSI login for $3 after $value s.  If the array returns later, as after a power failure, the volume waits until an operator logs in.  Raise node.session.initial_login_retry_max, as WHEN PATHS TO THE DISK FAIL in clusterd-admin(7) shows."
+	! has "$1" "$2.login_unknown" ||
+	    item "Warning: iscsiadm on $(name_of "$1") does not show the login timeouts for $3.  After a boot, the volume may wait until an operator logs in.  Check that \"iscsiadm -m node\" lists the target, and raise node.session.initial_login_retry_max, as WHEN PATHS TO THE DISK FAIL in clusterd-admin(7) shows."
 	has "$1" "$2.limit" || return 0
 	item "Warning FS_NO_QUEUE: $3 on $(name_of "$1"): $(fact "$1" "$2.limit").  An outage of the array can then end the mount, and the host needs a reboot.  On that host:"
 	fact "$1" "$2.remedy" | sed 's/^first /# &/; s/^run: //; s/; \(run: \)\?/\n/g' | fold -s -w 74 | sed 's/ *$//; s/^/      /'

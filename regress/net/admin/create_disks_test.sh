@@ -81,13 +81,20 @@ maps_body() {
 	mock_maps on
 	mock_logins 1000000 1000000
 	ends 107 'only cable is pulled.*needs a reboot.*loses all paths.*fence NODE.*disk_timeout' plan
-	unsaid 'FS_NO_QUEUE|iSCSI login'
+	unsaid 'FS_NO_QUEUE|iSCSI login|login timeouts'
 
 	mock_maps '12 chk'
 	mock_logins 1000000 8
 	ends 107 'FS_NO_QUEUE: /run/disk on beta: .* dm-1 as "12 chk".* # first turn off any array cache without a battery set "no_path_retry queue"' plan
 	said 'beta gives up the iSCSI login for /run/disk after 120 s.*initial_login_retry_max'
 
+	for answer in 'exit 1' : 'echo node.session.initial_login_retry_max = 1000000'; do
+		mock iscsiadm "$answer"
+		ends 107 'iscsiadm on beta does not show the login timeouts for /run/disk.*initial_login_retry_max' plan
+		unsaid 'gives up the iSCSI login'
+	done
+
+	mock_logins 1000000 8
 	imitate dm-2 alpha beta
 	mock multipathd 'exit 1'
 	ends 107 'beta gives up the iSCSI login.* dm-1 as "unknown"' plan --no-reservations
