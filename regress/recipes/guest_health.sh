@@ -171,7 +171,10 @@ try_memory() {
 	must beta 'umount -l /proc/meminfo && clustershell node alpha resume'
 }
 
+# If an earlier case has caused a mail about SERVICE_DOWN, a pause within ten seconds
+# continues that condition, and gets no mail of its own.
 try_not_running() {
+	await_last_mail
 	must alpha 'virsh suspend web'
 	reports 'SERVICE_DOWN.*paused .user.'
 	soon gamma "grep 'paused (user)' $D/mail"
