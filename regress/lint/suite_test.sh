@@ -555,6 +555,23 @@ installs_body() {
 	done <goals
 }
 
+atf_test_case overlay
+overlay_head() {
+	atf_set descr "the recipes keep their overlay, unless dpkg was interrupted in it"
+	atf_set require.user root
+	atf_set require.progs dpkg
+}
+overlay_body() {
+	set -- env O="$PWD" "$SRC/regress/recipes/with-tools"
+	"$@" true || atf_skip "this machine cannot mount an overlay of /"
+	for remains in ': >updates/0000' 'echo Status: install ok unpacked >>status'; do
+		atf_check "$@" touch /installed
+		atf_check "$@" test -e /installed
+		atf_check "$@" sh -c "cd /var/lib/dpkg && $remains"
+		atf_check -e match:interrupted "$@" test ! -e /installed
+	done
+}
+
 atf_init_test_cases() {
 	atf_add_test_case parts
 	atf_add_test_case uutils
@@ -580,4 +597,5 @@ atf_init_test_cases() {
 	atf_add_test_case few_labs
 	atf_add_test_case light
 	atf_add_test_case installs
+	atf_add_test_case overlay
 }
