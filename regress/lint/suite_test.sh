@@ -563,7 +563,10 @@ overlay_head() {
 }
 overlay_body() {
 	set -- env O="$PWD" "$SRC/regress/recipes/with-tools"
-	"$@" true || atf_skip "this machine cannot mount an overlay of /"
+	if ! LC_ALL=C "$@" true 2>err; then
+		grep -qE '^(unshare|mount|pivot_root): ' err || atf_fail "$(cat err)"
+		atf_skip "this machine cannot mount an overlay of /: $(head -n 1 err)"
+	fi
 	for remains in ': >updates/0000' 'echo Status: install ok unpacked >>status'; do
 		atf_check "$@" touch /installed
 		atf_check "$@" test -e /installed
