@@ -10,7 +10,7 @@
 #   keep     demo, man(1) and an editor, for the nodes of KEEP=1 make demo
 #   kyua     build, kyua and ATF
 #   test     demo, kyua, and gfs2-utils, PyYAML and jsonschema as judges
-#   lint     kyua, and the checkers of sources and manuals
+#   lint     kyua, the checkers of sources and manuals, and the headers of the sources
 #   check    test, and mandoc
 #   rest     check, lint, keep, and the other cluster stacks and servers that tests run
 #   providers, scsi, kernels, bench, fuzz, model, format, deb, rpm, systems, recipes,
@@ -105,8 +105,8 @@ optional() {
 	format:dnf) echo clang-tools-extra ;;
 	format:zypper) echo clang-tools ;;
 	lint:apt-get)
-		echo clang-22 clang-tidy-22 g++ git liburing-dev mandoc python3 \
-		    shellcheck ;;
+		echo clang-22 clang-tidy-22 g++ git libdlm-dev liburing-dev mandoc \
+		    python3 shellcheck ;;
 	lint:*) echo clang gcc-c++ git mandoc python3 ShellCheck ;;
 	guest:apt-get)
 		echo user-mode-linux
@@ -171,7 +171,7 @@ expand() {
 	run | deb | kyua | rpm) set -- build gateway provider ;;
 	array | demo | keep | programs | qemu | two | vm) set -- run lab ;;
 	test) set -- run lab kyua ;;
-	lint) set -- kyua format deb ;;
+	lint) set -- kyua format deb clients ;;
 	check) set -- test ;;
 	rest) set -- check lint keep guest bench clients rpm model ;;
 	bench | kernels | scsi) set -- test guest ;;
