@@ -19,7 +19,9 @@ add_entry() {
 redis() {
 	step "redis keeps its keys through a move"
 	blocks "Run redis as a service" clusterd-admin.7
-	must "$NODES" 'systemctl start redis-server'
+	# The unit executes libraries only from /usr/lib, but the nodes have inherited
+	# this machine's ld.so.conf, which may prefer those of another compiler.
+	must "$NODES" 'ldconfig -X -f /dev/null && systemctl start redis-server'
 	example
 	take volume.conf
 	must "$NODES" "install -D -m 644 $D/volume.conf \
