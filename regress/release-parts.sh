@@ -11,7 +11,7 @@ make_parallel() {
 
 # This includes check-scsi, check-kernel, check-pacemaker and check-providers.
 check_all_cases() {
-	sh regress/deps.sh rest scsi providers &&
+	sh regress/deps.sh rest scsi kernels providers &&
 	    SCSI=yes KERNEL=yes PACEMAKER=all PROVIDERS=yes make check-full
 }
 

@@ -369,6 +369,19 @@ release_list_body() {
 	atf_check grep -q '^part soak-admin .* MINUTES=60 ' "$SRC/regress/release-parts.sh"
 }
 
+atf_test_case release_qemu
+release_qemu_head() { atf_set descr "the part full installs qemu, which its guests need"; }
+release_qemu_body() {
+	mkdir bin
+	# On this machine no package is installed.
+	printf '#!/bin/sh\n' | tee bin/dpkg-query bin/apt-cache >bin/apt-get
+	printf '#!/bin/sh\necho x86_64\n' >bin/uname
+	chmod 755 bin/*
+	atf_check -o match:qemu-system-x86 env -C "$SRC" PATH="$PWD/bin:$PATH" sh -c '
+	    part() { :; }; . regress/release-parts.sh
+	    sh() { shift; command sh regress/deps.sh -n "$@"; }; make() { :; }; check_all_cases'
+}
+
 atf_test_case seeds
 seeds_head() { atf_set descr "no test draws numbers without a seed"; }
 seeds_body() {
@@ -589,6 +602,7 @@ atf_init_test_cases() {
 	atf_add_test_case release_parts
 	atf_add_test_case release_commits
 	atf_add_test_case release_list
+	atf_add_test_case release_qemu
 	atf_add_test_case seeds
 	atf_add_test_case history
 	atf_add_test_case history_in_ci
