@@ -284,6 +284,30 @@ do_power_all() {
 	cut_power 4
 }
 
+# has_pending_file NODE: also switches NODE on after a fence.
+has_pending_file() {
+	is_on "$1" || power_on "$1"
+	list_conditions "$1" | grep -q ' CONFIG_DRIFT '
+}
+
+# No random step takes this action.  A node with an edited file loses power until the
+# others hold it back.  They then know of the edit, but that node has no quorum.
+do_flap() {
+	some 2
+	touched=${some% *} other=${some#* } text="timeout: $((20000 + (edits += 1)))ms"
+	note "  $touched: edit: $text"
+	change "$touched" "s/^  timeout: .*/  $text/" "$text"
+	for _ in $(seq 8); do
+		check_fences
+		note "  power lost: $touched"
+		crashed=$touched
+		"$lab" kill "$touched"
+		within 60 has_pending_file "$touched" || fail "$touched does not report its edit"
+		! grep -q "$touched: held back for 20000 ms" "$dir/$other/log" || return 0
+	done
+	fail "$other does not hold $touched back"
+}
+
 # One node of a split pair gets quorum and fences the other: with two_node at once, and
 # with a witness if that answers before the other node does.
 allow_race() {

@@ -164,6 +164,18 @@ status_devices(const struct node *nd, struct advice *a)
 		    t.text[0] == '\0' ? "it gives no reason" : t.text, device);
 }
 
+/* A node outside the view refuses a reload, so that advice waits for its join. */
+static enum pending
+find_advised_edit(const struct node *nd, uint16_t node)
+{
+	const struct view *v = member_view(nd->member);
+	const enum pending p = conf_commit_pending(nd->conf_commit, node);
+
+	if (p != PENDING_RELOAD && p != PENDING_TRIAL)
+		return p;
+	return v != NULL && view_find(v, node) != NULL ? p : PENDING_NO;
+}
+
 /* An administrator may believe that an edited file is in force. */
 static void
 status_edited(const struct node *nd, struct advice *a)
@@ -192,7 +204,7 @@ status_edited(const struct node *nd, struct advice *a)
 	if (a->next[0] != '\0')
 		return;
 	for (n = nd->conf->nodes; n < nd->conf->nodes + nd->conf->nnodes; n++) {
-		p = conf_commit_pending(nd->conf_commit, n->id);
+		p = find_advised_edit(nd, n->id);
 		if (p == PENDING_NO || (first != PENDING_NO && p != first))
 			continue;
 		first = p;

@@ -37,6 +37,15 @@ steps_body() {
 }
 steps_cleanup() { cleanup; }
 
+atf_test_case held_back cleanup
+held_back_head() { needs_machines; }
+held_back_body() {
+	export SHAPE=three
+	run_steps adminheld none:flap
+	atf_check -o match:'# clustershell -c reload$' cat said
+}
+held_back_cleanup() { cleanup; }
+
 atf_test_case pair cleanup
 pair_head() { needs_machines; }
 pair_body() {
@@ -105,6 +114,7 @@ atf_init_test_cases() {
 	atf_add_test_case tasks
 	atf_add_test_case upgrade
 	atf_add_test_case steps
+	atf_add_test_case held_back
 	atf_add_test_case pair
 	atf_add_test_case planted
 }
