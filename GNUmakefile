@@ -136,7 +136,7 @@ NEEDS	:= $(call wants,run,deps check-recipes) \
 	   $(call wants,programs,bench-programs) \
 	   $(call wants,qemu,transcript-vm) \
 	   $(call wants,scsi,deps-scsi check-scsi) \
-	   $(call wants,kernels,check-kernels) \
+	   $(call wants,kernels,check-kernels check-scsi check-full) \
 	   $(call wants,systems,check-systems) \
 	   $(call wants,stock,check-stock) \
 	   $(call wants,format,format format-check) \

@@ -382,6 +382,16 @@ release_qemu_body() {
 	    sh() { shift; command sh regress/deps.sh -n "$@"; }; make() { :; }; check_all_cases'
 }
 
+atf_test_case targets_qemu
+targets_qemu_head() { atf_set descr "the targets whose cases boot qemu install it"; }
+targets_qemu_body() {
+	# This installer prints its sets and fails, so make builds nothing.
+	for target in check-scsi check-full; do
+		atf_check -s exit:2 -e match:'^sets:.* kernels' \
+		    make -s -C "$SRC" O="$PWD/build" DEPS='! echo sets:' "$target"
+	done
+}
+
 atf_test_case seeds
 seeds_head() { atf_set descr "no test draws numbers without a seed"; }
 seeds_body() {
@@ -603,6 +613,7 @@ atf_init_test_cases() {
 	atf_add_test_case release_commits
 	atf_add_test_case release_list
 	atf_add_test_case release_qemu
+	atf_add_test_case targets_qemu
 	atf_add_test_case seeds
 	atf_add_test_case history
 	atf_add_test_case history_in_ci
