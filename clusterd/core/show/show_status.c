@@ -164,7 +164,7 @@ status_devices(const struct node *nd, struct advice *a)
 		    t.text[0] == '\0' ? "it gives no reason" : t.text, device);
 }
 
-/* A node outside the view refuses a reload, so that advice waits for its join. */
+/* A node outside the view refuses a reload, so that advice waits. */
 static enum pending
 find_advised_edit(const struct node *nd, uint16_t node)
 {
