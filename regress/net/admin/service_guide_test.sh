@@ -157,7 +157,7 @@ cause_fault() {
 	parent) must "$holder" 'pkill -KILL -F /run/clusterd/clusterd.pid' ;;
 	engine) signal "$holder" KILL engine ;;
 	runner)
-		pid=$(on "$holder" 'pgrep -f "^clusterd: services"')
+		pid=$(on "$holder" 'pgrep -of "^clusterd: services"')
 		signal "$holder" KILL services
 		soon "$holder" "pgrep -f '^clusterd: services' | grep -vx $pid"
 		;;

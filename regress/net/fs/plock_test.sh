@@ -260,10 +260,12 @@ crowd_body() {
 }
 crowd_cleanup() { cleanup; }
 
-# The children of the fence process come and go.
+# A short-lived child of the daemon has its parent's name, so the oldest process counts.
 list_processes() {
-	on alpha 'ps -eo pid=,ppid=,comm=' | awk -v fence="$(on alpha 'pgrep -ox clusterd-fence')" \
-	    '$2 != fence && $3 ~ /clusterd|mount.gfs/ { print $1 }' | grep .
+	on alpha 'pgrep -ox clusterd && pgrep -x mount.gfs &&
+	    for title in log state history fence engine beat; do
+		pgrep -of "^clusterd: $title" || exit
+	    done'
 }
 
 # A program takes all the locks that a file can have.
@@ -272,7 +274,7 @@ storm_head() { needs 300 mkfs.gfs2 python3; }
 storm_body() {
 	up plock-storm -n 2
 	mounted
-	list_processes >before || atf_fail "alpha has no processes"
+	list_processes >before || atf_fail "alpha lacks a process: $(xargs <before)"
 	locks alpha f storm >s 2>&1 &
 	eventually 120 grep -q held s || atf_fail "the storm: $(cat s)"
 	atf_check -o inline:'4096 ENOLCK\nENOLCK\nheld\n' cat s
