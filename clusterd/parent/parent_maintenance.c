@@ -426,6 +426,8 @@ run_search(const void *arg, int fd)
 	char names[64], *text = r.text;
 	size_t len;
 
+	/* A busy node, too, must finish within USERS_US. */
+	proc_raise_priority();
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);
 	if (kspaces_other_persistent(service_is_space, names, sizeof(names)) >

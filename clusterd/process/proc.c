@@ -23,7 +23,7 @@
 #include "proc.h"
 
 enum {
-	PRIORITY = -15, /* as nice(1) counts, where RR is refused */
+	PRIORITY = -15, /* as nice(1) counts */
 	RR_PRIORITY = 2 /* low: other real-time tasks know why they are */
 };
 
@@ -322,6 +322,12 @@ proc_prompt(void)
 	if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &sp) == 0)
 		return;
 	log_debug("round-robin scheduling: %s", strerror(errno));
+	proc_raise_priority();
+}
+
+void
+proc_raise_priority(void)
+{
 	if (setpriority(PRIO_PROCESS, 0, PRIORITY) == -1)
 		log_debug("setpriority: %s", strerror(errno));
 }

@@ -70,6 +70,8 @@ void	 proc_confine(const struct proc_opts *);
  * its memory: lateness looks like death to the other nodes.  Only a wish.
  */
 void	 proc_prompt(void);
+/* Asks for a larger share of the processor, without real-time scheduling. */
+void	 proc_raise_priority(void);
 /* No program this process executes may gain privileges; fatal on failure. */
 void	 proc_no_new_privs(void);
 /*

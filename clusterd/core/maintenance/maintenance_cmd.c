@@ -80,8 +80,8 @@ users_received(struct maint *u, uint16_t node, uint64_t number, struct rbuf *r)
 	if (result == USERS_UNKNOWN) {
 		error = ETIME;
 		(void)snprintf(text, sizeof(text),
-		    "the programs on %s cannot be listed: a volume may hang; "
-		    "see: @%s health",
+		    "the programs on %s cannot be listed: the node may be "
+		    "overloaded, or a volume may hang; see: @%s health",
 		    name, name);
 	} else if (result == USERS_DRAINING) {
 		error = EINPROGRESS;

@@ -136,6 +136,27 @@ standby_body() {
 }
 standby_cleanup() { cleanup; }
 
+# strace holds the search for programs at its first process.
+atf_test_case slow_search cleanup
+slow_search_head() { needs 300 mkfs.gfs2 strace; }
+slow_search_body() {
+	[ "$(nice -n -40 nice 2>/dev/null)" = -20 ] || atf_skip "this machine grants no priority"
+	three slow_search
+	parent=$(lab sh beta -- cat /run/clusterd/clusterd.pid)
+	lab sh beta -- strace -fqq -o /dev/null -P /proc/1/fd -e inject=openat:delay_enter=600s \
+	    -p "$parent" &
+	eventually 60 "$L" sh beta -- grep -q '^TracerPid:.[1-9]' "/proc/$parent/status" ||
+	    fail "strace has not attached"
+	atf_check -s exit:107 -o ignore -e match:'cannot be listed: the node may be overloaded' \
+	    "$L" sh alpha -- "$CS" -c 'node beta standby'
+	mounted beta
+	lab sh beta -- ps -o ni= --ppid "$parent" >priorities
+	grep -qx -- -15 priorities || fail "no search has a raised priority: $(xargs <priorities)"
+	atf_check "$L" sh beta -- pkill -KILL -x strace
+	atf_check -o match:'beta is in standby' "$L" sh alpha -- "$CS" -c 'node beta standby'
+}
+slow_search_cleanup() { cleanup; }
+
 atf_test_case unsaved cleanup
 unsaved_head() { needs 300 mkfs.gfs2; }
 unsaved_body() {
@@ -254,6 +275,7 @@ upgrade_cleanup() { cleanup; }
 
 atf_init_test_cases() {
 	atf_add_test_case standby
+	atf_add_test_case slow_search
 	atf_add_test_case unsaved
 	atf_add_test_case stop
 	atf_add_test_case upgrade
