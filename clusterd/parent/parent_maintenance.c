@@ -426,7 +426,7 @@ run_search(const void *arg, int fd)
 	char names[64], *text = r.text;
 	size_t len;
 
-	/* A busy node, too, must finish within USERS_US. */
+	/* USERS_US is short.  This helps only within our control group. */
 	proc_raise_priority();
 	if (proc_keep(fd, fd, -1) == -1)
 		_exit(1);

@@ -42,8 +42,9 @@ report_failure(struct shell *sh, int error, const char *text)
 bool
 node_has_users(struct shell *sh, const char *node, char *text, size_t size)
 {
-	return cl_command(sh->cl, "node-users", node, text, size, ASK_MS) ==
-	    EBUSY;
+	int error = cl_command(sh->cl, "node-users", node, text, size, ASK_MS);
+
+	return error == EBUSY || error == ETIME;
 }
 
 bool
@@ -144,10 +145,10 @@ await_change(struct shell *sh, const char *node)
 	    node);
 }
 
-/* Either reason may be NULL. */
+/* Either reason may be NULL.  With timed_out, programs holds no list. */
 static int
 refuse_standby(struct shell *sh, const struct command *cmd, const char *quorum,
-    const char *programs)
+    const char *programs, bool timed_out)
 {
 	const char *remedy = "stop the programs";
 	char force[TEXT] = "";
@@ -157,6 +158,8 @@ refuse_standby(struct shell *sh, const struct command *cmd, const char *quorum,
 		    ", or type: node %.64s standby --force", cmd->arg);
 	if (quorum != NULL)
 		remedy = "bring more votes into service";
+	else if (timed_out)
+		remedy = "repeat the command when the node has recovered";
 	else if (programs != NULL &&
 	    reason_find(TOPIC_USERS, programs) == REASON_HELD_WRITES)
 		remedy = "make the array accept writes";
@@ -211,7 +214,7 @@ check_standby(struct shell *sh, const struct command *cmd, char *quorum,
 	if (cmd->force || (lost == 0 && used == 0))
 		return EX_DONE;
 	return refuse_standby(sh, cmd, lost != 0 ? quorum : NULL,
-	    used != 0 ? programs : NULL);
+	    used != 0 ? programs : NULL, used == ETIME);
 }
 
 /*
@@ -295,7 +298,7 @@ change_standby(struct shell *sh, const struct command *cmd, struct table *held,
 		return ex;
 	error = send_change(sh, cmd, name, text);
 	if (error == EBUSY)
-		return refuse_standby(sh, cmd, text, NULL);
+		return refuse_standby(sh, cmd, text, NULL, false);
 	ex = error != 0 ? report_failure(sh, error, text) :
 			  services_await_standby(sh, held, moved);
 	if (ex == EX_DONE)

@@ -332,7 +332,7 @@ bool	 gateway_listens(struct shell *, char *why, size_t);
 int	 gateway_refuses_stop(struct shell *, const char *node);
 /* cmd_maintenance.c */
 int	 cmd_standby(struct shell *, const struct command *);
-/* True: programs use the volumes of that node, and the text names them. */
+/* True: the text names the programs on that node's volumes, or a timeout. */
 bool	 node_has_users(struct shell *, const char *node, char *text, size_t);
 bool	 cluster_has_users(struct shell *, char *text, size_t size);
 /* cmd_health.c: neither needs a daemon, and health has exit codes of its own. */

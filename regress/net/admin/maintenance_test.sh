@@ -148,10 +148,18 @@ slow_search_body() {
 	eventually 60 "$L" sh beta -- grep -q '^TracerPid:.[1-9]' "/proc/$parent/status" ||
 	    fail "strace has not attached"
 	atf_check -s exit:107 -o ignore -e match:'cannot be listed: the node may be overloaded' \
+	    -e match:'; repeat the command when' -e not-match:'stop the programs' \
 	    "$L" sh alpha -- "$CS" -c 'node beta standby'
 	mounted beta
 	lab sh beta -- ps -o ni= --ppid "$parent" >priorities
 	grep -qx -- -15 priorities || fail "no search has a raised priority: $(xargs <priorities)"
+	for command in 'node beta leave' 'cluster stop'; do
+		atf_check -s exit:107 -o match:'the programs on beta cannot be listed' -e match:'needs --yes' \
+		    "$L" sh alpha -- "$CS" -c "$command"
+	done
+	# cluster upgrade and cluster remove stop at a refusal in this survey.
+	atf_check -o match:'^refusal=the programs on beta cannot be listed' \
+	    "$L" sh beta -- "$CS" cluster facts --work users beta /dev/null
 	atf_check "$L" sh beta -- pkill -KILL -x strace
 	atf_check -o match:'beta is in standby' "$L" sh alpha -- "$CS" -c 'node beta standby'
 }
