@@ -18,7 +18,7 @@
 . "${0%/*}/tpm_counter.sh"
 
 FORMAT=qcow2
-: "${SEED:=$(date +%s)}"
+: "${SEED:=${TEST_SEED:-$(date +%s)}}"
 random=$SEED
 
 # draw WORD...: sets drawn.
