@@ -115,7 +115,7 @@ check_image() {
 list_alarms() {
 	find "$dir/records/mail" -type f -newer "$work/task" -exec cat {} + |
 	    grep -E 'Z  (error|fence|failover|interruption) ' |
-	    grep -vE "error SERVICE_DOWN ($interrupted)\$"
+	    grep -vE "error (SERVICE_DOWN ($interrupted)|NODE_REMOVED ($left_running))\$"
 }
 
 # task.1
@@ -138,6 +138,10 @@ begin_task() {
 	must "$first" sh -c "echo step $steps |
 	    dd of=$THIN bs=1M seek=1024 conv=fsync"
 	check_users
+	# A removed node that an earlier step has started sends its mail five minutes later.
+	left_running=$(for m in $nodes; do
+		has "$members" "$m" || ! on "$m" systemctl -q is-active clusterd || echo "$m"
+	done | paste -sd '|')
 	forget_alerts
 	: >"$work/task"
 }
